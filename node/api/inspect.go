@@ -17,7 +17,6 @@ import (
 const maxInspected = 4 << 20
 
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
-	const op = "inspect"
 	read := req.Msg.GetReadBytes()
 	if read < 0 || read > maxInspected {
 		return nil, &errcode.Error{Code: errcode.SizeInvalid, Field: "readBytes", Message: "it is 0 to 4 MiB"}

@@ -42,7 +42,6 @@ var (
 )
 
 func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.CreateWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	const op = "create warm set"
 	spec, e := s.names.ToWarmSpec(req.Msg.GetWarmSet())
 	if e != nil {
 		return nil, e
