@@ -47,7 +47,6 @@ func (h *Hub) updatePollers() {
 			go h.poll(ctx, node)
 		}
 	}
-	h.rereadAll()
 }
 
 // rereadAll makes all watches read their transfers again. The caller holds mu.

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"sync"
 )
 
@@ -9,15 +10,22 @@ import (
 // values, but never old ones, and does not block the publisher or other readers. The zero value is
 // ready.
 type feed[T any] struct {
-	mu      sync.Mutex
-	readers map[*reader[T]]struct{}
+	mu sync.Mutex
+	// readers has the readers of each key.
+	readers map[string][]*reader[T]
 }
+
+// allKeys is the key under which the readers of all keys are found. No transfer has this id.
+const allKeys = ""
 
 // Publish sets the latest value of key. It does not block.
 func (f *feed[T]) Publish(key string, v T) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for r := range f.readers {
+	for _, r := range f.readers[key] {
+		r.offer(key, v)
+	}
+	for _, r := range f.readers[allKeys] {
 		r.offer(key, v)
 	}
 }
@@ -25,26 +33,32 @@ func (f *feed[T]) Publish(key string, v T) {
 // Subscribe returns a reader for the given keys, or for all keys if there are none. It gets values
 // that are published from now on, and must be closed.
 func (f *feed[T]) Subscribe(keys ...string) *reader[T] {
-	r := &reader[T]{feed: f, latest: map[string]T{}, ready: make(chan struct{}, 1)}
-	if len(keys) > 0 {
-		r.keys = make(map[string]struct{}, len(keys))
-		for _, k := range keys {
-			r.keys[k] = struct{}{}
-		}
+	if len(keys) == 0 {
+		keys = []string{allKeys}
 	}
+	r := &reader[T]{feed: f, keys: slices.Clone(keys), latest: map[string]T{}, ready: make(chan struct{}, 1)}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.readers == nil {
-		f.readers = map[*reader[T]]struct{}{}
+		f.readers = map[string][]*reader[T]{}
 	}
-	f.readers[r] = struct{}{}
+	for _, key := range keys {
+		f.readers[key] = append(f.readers[key], r)
+	}
 	return r
+}
+
+// Len returns the number of keys that have readers.
+func (f *feed[T]) Len() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.readers)
 }
 
 // reader receives the values of a subscription. It is not safe for concurrent use.
 type reader[T any] struct {
 	feed *feed[T]
-	keys map[string]struct{} // nil for all
+	keys []string
 
 	mu     sync.Mutex
 	latest map[string]T // guarded by mu
@@ -53,9 +67,6 @@ type reader[T any] struct {
 }
 
 func (r *reader[T]) offer(key string, v T) {
-	if _, ok := r.keys[key]; !ok && r.keys != nil {
-		return
-	}
 	r.mu.Lock()
 	if _, ok := r.latest[key]; !ok {
 		r.order = append(r.order, key)
@@ -113,5 +124,11 @@ func (r *reader[T]) Poll() (T, bool) {
 func (r *reader[T]) Close() {
 	r.feed.mu.Lock()
 	defer r.feed.mu.Unlock()
-	delete(r.feed.readers, r)
+	readers := r.feed.readers
+	for _, key := range r.keys {
+		readers[key] = slices.DeleteFunc(readers[key], func(other *reader[T]) bool { return other == r })
+		if len(readers[key]) == 0 {
+			delete(readers, key)
+		}
+	}
 }

@@ -67,6 +67,7 @@ func (h *Hub) SetNodes(others []placement.Member) {
 	defer h.mu.Unlock()
 	h.nodes = others
 	h.updatePollers()
+	h.rereadAll()
 }
 
 // Close stops the exchange with other nodes.
@@ -74,6 +75,7 @@ func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true
 	h.updatePollers()
+	h.rereadAll()
 	h.mu.Unlock()
 	h.followers.close()
 }

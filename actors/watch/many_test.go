@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/cluster/placement"
+	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -57,5 +59,51 @@ func TestWatchMany(t *testing.T) {
 		if read.Load() != batchMinimum || delivered > 3*batchMinimum+2 {
 			t.Errorf("%d transfers were read and %d states delivered", read.Load(), delivered)
 		}
+	})
+}
+
+// TestLongListInCluster: the watches of a long list do not make each other read, and look for lost
+// changes at a bounded rate.
+func TestLongListInCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const watches, each = 40, 100
+		var read atomic.Int64
+		h := New(Config{
+			Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+				read.Add(1)
+				return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{ID: id}}}, nil
+			},
+			Ask: func(ctx context.Context, _ placement.Member, _ *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+				<-ctx.Done()
+				return nil, ctx.Err()
+			},
+		})
+		defer h.Close()
+		wantEachReadOnce := func(when string) {
+			t.Helper()
+			synctest.Wait()
+			if n := read.Swap(0); n != watches*each {
+				t.Errorf("%s: %d reads, want %d", when, n, watches*each)
+			}
+		}
+		for i := range watches {
+			var ids []string
+			for j := range each {
+				ids = append(ids, fmt.Sprint(i, "-", j))
+			}
+			go func() {
+				w := h.Watch(ids)
+				defer w.Close()
+				for t.Context().Err() == nil {
+					_, _ = w.Next(t.Context())
+				}
+			}()
+			synctest.Wait()
+		}
+		wantEachReadOnce("at the start")
+		time.Sleep(watches * each / rereadRate * time.Second)
+		wantEachReadOnce("later")
+		h.SetNodes([]placement.Member{{Name: "b", Incarnation: "1"}})
+		wantEachReadOnce("after a node has joined")
 	})
 }

@@ -11,8 +11,12 @@ import (
 	"godwit/actors/retry"
 )
 
-// rereadInterval is the longest time for which a watch can miss a change whose message was lost.
-const rereadInterval = 5 * time.Second
+// In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
+// was lost. Watches of many transfers do so less often: together they read rereadRate a second.
+const (
+	rereadInterval = 5 * time.Second
+	rereadRate     = 200
+)
 
 // A watch of many transfers collects changes for a moment, so that most small files are delivered
 // once, when they are complete.
@@ -41,6 +45,8 @@ type Watch struct {
 	// reread receives when changes may have been missed.
 	reread chan struct{}
 	timer  *time.Ticker
+	// lastRead is when the watch began to read its transfers the last time.
+	lastRead time.Time
 	// keepsRunning: a watched transfer runs only while it is followed, so its node must be told
 	// regularly.
 	keepsRunning bool
@@ -50,7 +56,7 @@ type Watch struct {
 func (h *Hub) Watch(ids []string) *Watch {
 	w := &Watch{
 		hub: h, reader: h.all.Subscribe(ids...), unread: ids, all: len(ids) == 0,
-		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval),
+		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), lastRead: time.Now(),
 	}
 	if w.all {
 		w.next = h.cfg.List()
@@ -116,7 +122,9 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 		case <-w.reread:
 			return nil, true, nil
 		case <-w.timer.C:
-			return nil, true, nil
+			if w.rereadDue() {
+				return nil, true, nil
+			}
 		case <-ctx.Done():
 			return nil, false, record.AsError(context.Cause(ctx))
 		}
@@ -131,8 +139,15 @@ func (w *Watch) isPublished(id string) bool {
 	return ok && w.hub.cfg.Ask == nil && !snap.State.Spec.WhileAttached
 }
 
+// rereadDue reports whether the transfers must be read at this tick of the timer.
+func (w *Watch) rereadDue() bool {
+	return w.keepsRunning || len(w.unfinished) < batchMinimum ||
+		time.Since(w.lastRead).Seconds()*rereadRate >= float64(w.hub.all.Len())
+}
+
 // readAgain starts to read all watched transfers again, except terminal ones.
 func (w *Watch) readAgain() {
+	w.lastRead = time.Now()
 	if w.all {
 		w.list, w.next = nil, w.hub.cfg.List()
 		return
