@@ -91,11 +91,13 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	defer cancel()
 	var asked atomic.Bool
 	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got100Continue: func() { asked.Store(true) }})
-	// A reader whose length is not known: an empty body is waited for too.
 	req, err := http.NewRequestWithContext(traced, http.MethodPost, c.scheme+addr+"/"+kind, io.NopCloser(bytes.NewReader(body)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, err)
 	}
+	// For an unknown length the transport takes a buffer of 512 KiB. 0 still means unknown with
+	// this reader, so that an empty body is waited for too.
+	req.ContentLength = int64(len(body))
 	deadline, _ := ctx.Deadline()
 	req.Header.Set("Expect", "100-continue")
 	req.Header.Set(fromHeader, c.name)
