@@ -19,12 +19,14 @@ import (
 // page costs must not depend on how many there are.
 func BenchmarkList(b *testing.B) {
 	for _, many := range []int{1000, 100_000} {
-		sys := startWithEndedTransfers(b, many)
+		sys := startWithIdleTransfers(b, many)
 		for name, query := range map[string]actors.Query{
 			"oldest":  {},
 			"latest":  {Descending: true},
 			"largest": {Order: catalog.BySize, Descending: true},
 			"none":    {Statuses: []string{"FAILED"}},
+			"label":   {Labels: map[string]string{"last": "true"}},
+			"group":   {Group: "none"},
 			"search":  {Search: "example/t999"},
 		} {
 			query.Limit = 100
@@ -46,8 +48,9 @@ func BenchmarkList(b *testing.B) {
 	}
 }
 
-// startWithEndedTransfers starts a node with so many transfers, none of which runs.
-func startWithEndedTransfers(b *testing.B, many int) *actors.System {
+// startWithIdleTransfers starts a node with so many transfers, none of which runs. The last 200
+// have a label.
+func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 	b.Helper()
 	records, err := recordlog.Open(b.TempDir())
 	if err != nil {
@@ -72,6 +75,9 @@ func startWithEndedTransfers(b *testing.B, many int) *actors.System {
 			if err != nil {
 				return err
 			}
+			if i >= many-200 {
+				spec.Labels = map[string]string{"last": "true"}
+			}
 			_, _, refused := sys.Create(b.Context(), spec, false)
 			return refused
 		})
@@ -87,7 +93,7 @@ func BenchmarkMemory(b *testing.B) {
 	const many = 50_000
 	for b.Loop() {
 		before := inUse()
-		sys := startWithEndedTransfers(b, many)
+		sys := startWithIdleTransfers(b, many)
 		b.ReportMetric(float64(inUse()-before)/many, "B/transfer")
 		runtime.KeepAlive(sys)
 	}

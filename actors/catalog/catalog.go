@@ -49,6 +49,8 @@ type Catalog[K comparable, E Entry] struct {
 	kinds map[K]*[orders]*btree.BTreeG[item[E]]
 	// named makes an entry that stands for the place where a walk begins.
 	named func(id string) E
+	// free has unused nodes of all trees.
+	free *btree.FreeListG[item[E]]
 }
 
 // item repeats the key, which is compared most.
@@ -69,16 +71,16 @@ const degree = 32
 
 // New returns an empty catalog. Named makes an entry of which only the name matters.
 func New[K comparable, E Entry](named func(id string) E) *Catalog[K, E] {
-	return &Catalog[K, E]{kinds: map[K]*[orders]*btree.BTreeG[item[E]]{}, named: named}
+	return &Catalog[K, E]{kinds: map[K]*[orders]*btree.BTreeG[item[E]]{}, named: named, free: btree.NewFreeListG[item[E]](orders)}
 }
 
-// Add takes an entry that is not in the catalog.
+// Add takes an entry, unless it is there.
 func (c *Catalog[K, E]) Add(kind K, e E) {
 	trees := c.kinds[kind]
 	if trees == nil {
 		trees = new([orders]*btree.BTreeG[item[E]])
 		for by := range trees {
-			trees[by] = btree.NewG(degree, less[E])
+			trees[by] = btree.NewWithFreeListG(degree, less[E], c.free)
 		}
 		c.kinds[kind] = trees
 	}
@@ -102,6 +104,14 @@ func (c *Catalog[K, E]) Count(kind K) int {
 		return trees[ByCreation].Len()
 	}
 	return 0
+}
+
+// Len is how many entries there are.
+func (c *Catalog[K, E]) Len() (n int) {
+	for kind := range c.kinds {
+		n += c.Count(kind)
+	}
+	return n
 }
 
 // Kinds returns all kinds that the catalog has had.

@@ -129,14 +129,6 @@ func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 // Runs reports whether a transfer has a slot and uses it.
 func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
 
-// IsIn reports whether a transfer is in a group.
-func (e *Entry) IsIn(group record.Address) bool {
-	if group.Kind == record.KindGroup {
-		return e.Group() == group.ID
-	}
-	return e.CompletionGroup() == group.ID
-}
-
 // Member returns the transfer as a member of its groups.
 func (e *Entry) Member() message.Member {
 	c := e.common.Value()

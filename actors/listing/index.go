@@ -31,7 +31,8 @@ type Index struct {
 	claims  map[string]string
 	running map[string]struct{}
 	// ordered has all entries; attention counts those that need a user, by code.
-	ordered   *catalog.Catalog[Kind, *Entry]
+	ordered   *entryCatalog
+	byTerm    termIndex
 	attention map[string]int32
 }
 
@@ -39,7 +40,7 @@ type Index struct {
 func NewIndex(meter Meter) *Index {
 	return &Index{
 		meter: meter, shards: map[int]map[string]*Entry{}, byDestination: map[string][]*Entry{}, claims: map[string]string{},
-		running: map[string]struct{}{}, ordered: catalog.New[Kind](func(id string) *Entry { return &Entry{ID: id} }), attention: map[string]int32{},
+		running: map[string]struct{}{}, ordered: newCatalog(), byTerm: termIndex{}, attention: map[string]int32{},
 	}
 }
 
@@ -66,6 +67,7 @@ func (x *Index) Put(e *Entry) {
 		x.byDestination[e.Destination] = append(x.byDestination[e.Destination], e)
 	}
 	x.ordered.Add(e.Kind(), e)
+	x.byTerm.add(e)
 	x.count(e, 1)
 }
 
@@ -90,6 +92,7 @@ func (x *Index) forget(e *Entry) {
 		delete(x.byDestination, e.Destination)
 	}
 	x.ordered.Remove(e.Kind(), e)
+	x.byTerm.remove(e)
 	x.count(e, -1)
 }
 
@@ -224,7 +227,7 @@ func (x *Index) Each(q *Query, visit func(*Entry) bool) {
 		if q.After != (Cursor{}) {
 			walk.After = &q.After
 		}
-		x.ordered.Each(walk, func(k Kind) bool { return k.Matches(q) }, visit)
+		x.byTerm.narrow(x.ordered, q).Each(walk, func(k Kind) bool { return k.Matches(q) }, visit)
 		return
 	}
 	var found []*Entry

@@ -51,13 +51,8 @@ func (r *registry) onWriterGone(ctx actor.Context, msg *shard.WriterGone) {
 // onList answers with the transfers of this node and their shards, so that the caller knows which
 // are missing.
 func (r *registry) onList(ctx actor.Context, msg *List) {
-	out := &Listed{Shards: listing.NewShardSet()}
+	out := &Listed{Shards: r.loadedShards()}
 	out.Entries, out.Next = r.list(&msg.Query)
-	for n, run := range r.shards {
-		if run.state >= shardReady {
-			out.Shards.Add(n)
-		}
-	}
 	ctx.Respond(out)
 }
 

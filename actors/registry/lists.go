@@ -16,6 +16,17 @@ func (r *registry) isLoaded(shard int) bool {
 	return run != nil && run.state >= shardReady
 }
 
+// loadedShards returns the shards of which this node knows all transfers.
+func (r *registry) loadedShards() listing.ShardSet {
+	loaded := listing.NewShardSet()
+	for n, run := range r.shards {
+		if run.state >= shardReady {
+			loaded.Add(n)
+		}
+	}
+	return loaded
+}
+
 // list returns the entries that match a query, up to its limit, and a cursor if there may be more.
 func (r *registry) list(q *listing.Query) (out []*listing.Entry, next *listing.Cursor) {
 	examined := 0

@@ -89,17 +89,16 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 }
 
 func (r *registry) onMembers(ctx actor.Context, msg *Members) {
-	out := &FoundMembers{Shards: listing.NewShardSet()}
-	for n, run := range r.shards {
-		if run.state < shardReady {
-			continue
-		}
-		out.Shards.Add(n)
-		for _, e := range r.index.Shard(n) {
-			if e.IsIn(msg.Of) {
-				out.Members = append(out.Members, e.Member())
-			}
-		}
+	q := &listing.Query{CompletionGroup: msg.Of.ID}
+	if msg.Of.Kind == record.KindGroup {
+		q = &listing.Query{Group: msg.Of.ID}
 	}
+	out := &FoundMembers{Shards: r.loadedShards()}
+	r.index.Each(q, func(e *listing.Entry) bool {
+		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {
+			out.Members = append(out.Members, e.Member())
+		}
+		return true
+	})
 	ctx.Respond(out)
 }
