@@ -2,6 +2,7 @@ package group
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -46,48 +47,64 @@ type entry struct {
 
 // Members are all members of a group that have not ended. It is not safe for concurrent use.
 type Members struct {
-	byID  map[string]*entry
-	order []*entry
-	turns map[string]*entry
-	// sorted: order and ranks are up to date.
+	byID map[string]*entry
+	// order has the members by rank, except the unranked ones, which sort adds to it.
+	order    []*entry
+	unranked map[string]*entry
+	// turns has the members with a turn, delayed those with the status Delayed.
+	turns, delayed map[string]*entry
+	// sorted: the ranks in order are up to date.
 	sorted bool
 }
 
 // NewMembers makes an empty set.
 func NewMembers() *Members {
-	return &Members{byID: map[string]*entry{}, turns: map[string]*entry{}}
+	return &Members{byID: map[string]*entry{}, unranked: map[string]*entry{}, turns: map[string]*entry{}, delayed: map[string]*entry{}}
 }
 
 // Put adds or replaces a member.
 func (m *Members) Put(member Member) {
 	e, known := m.byID[member.ID]
-	if !known {
+	switch {
+	case !known:
 		e = &entry{}
-		m.byID[member.ID] = e
-		m.order = append(m.order, e)
+		m.byID[member.ID], m.unranked[member.ID] = e, e
+	case e.Priority != member.Priority || !e.Created.Equal(member.Created):
+		m.removeFromOrder(e)
+		m.unranked[member.ID] = e
 	}
-	if !known || e.Priority != member.Priority || !e.Created.Equal(member.Created) {
-		m.sorted = false
-	}
-	e.Member = member
-	if member.Turn {
-		m.turns[member.ID] = e
+	e.Member, e.losesTurn = member, e.losesTurn && member.Turn
+	include(m.turns, e, member.Turn)
+	include(m.delayed, e, member.Status == Delayed)
+}
+
+// include adds an entry to a set, or removes it.
+func include(set map[string]*entry, e *entry, included bool) {
+	if included {
+		set[e.ID] = e
 	} else {
-		delete(m.turns, member.ID)
-		e.losesTurn = false
+		delete(set, e.ID)
 	}
 }
 
 // Remove removes a member.
 func (m *Members) Remove(id string) {
-	e, known := m.byID[id]
-	if !known {
-		return
+	if e, known := m.byID[id]; known {
+		m.removeFromOrder(e)
 	}
 	delete(m.byID, id)
+	delete(m.unranked, id)
 	delete(m.turns, id)
-	i := slices.Index(m.order, e)
-	m.order = slices.Delete(m.order, i, i+1)
+	delete(m.delayed, id)
+}
+
+// removeFromOrder closes the gap from the front, where most members are when they end.
+func (m *Members) removeFromOrder(e *entry) {
+	if i, found := slices.BinarySearchFunc(m.order, e, byRank); found {
+		copy(m.order[1:], m.order[:i])
+		m.order[0] = nil
+		m.order = m.order[1:]
+	}
 }
 
 // Get returns a member.
@@ -104,7 +121,7 @@ func (m *Members) Len() int { return len(m.byID) }
 // Count returns the number of members by status.
 func (m *Members) Count() map[Status]int {
 	counts := make(map[Status]int)
-	for _, e := range m.order {
+	for _, e := range m.byID {
 		counts[e.Status]++
 	}
 	return counts
@@ -123,28 +140,42 @@ func (m *Members) Order(s State, limit int) []string {
 // NextDelay returns when the next delayed member can run, zero if there is none. Then it is time
 // for another Plan.
 func (m *Members) NextDelay(now time.Time) (next time.Time) {
-	for _, e := range m.order {
-		if e.Status == Delayed && e.NotBefore.After(now) && (next.IsZero() || e.NotBefore.Before(next)) {
+	for _, e := range m.delayed {
+		if e.NotBefore.After(now) && (next.IsZero() || e.NotBefore.Before(next)) {
 			next = e.NotBefore
 		}
 	}
 	return next
 }
 
+// maxInserted is how many new members are inserted one by one. For more, sorting is faster.
+const maxInserted = 256
+
 // sort updates ranks and order. Turns and statuses do not change them.
 func (m *Members) sort(s State) {
-	if m.sorted {
+	if m.sorted && len(m.unranked) <= maxInserted {
+		for _, e := range m.unranked {
+			e.rank = s.rank(e)
+			i, _ := slices.BinarySearchFunc(m.order, e, byRank)
+			m.order = slices.Insert(m.order, i, e)
+		}
+		clear(m.unranked)
 		return
 	}
+	m.order = slices.AppendSeq(m.order, maps.Values(m.unranked))
 	for _, e := range m.order {
-		place, moved := s.Places[e.ID]
-		if !moved {
-			place = e.Created.UnixNano()
-		}
-		e.rank = place + int64(request.Penalty(e.Priority))
+		e.rank = s.rank(e)
 	}
 	slices.SortFunc(m.order, byRank)
-	m.sorted = true
+	m.sorted, m.unranked = true, map[string]*entry{}
+}
+
+func (s State) rank(e *entry) int64 {
+	place, moved := s.Places[e.ID]
+	if !moved {
+		place = e.Created.UnixNano()
+	}
+	return place + penalty(e)
 }
 
 func byRank(a, b *entry) int {

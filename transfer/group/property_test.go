@@ -59,7 +59,7 @@ func (q *randomGroup) put(id string, change func(*Member)) {
 
 func (q *randomGroup) randomEvent() {
 	id := q.any("member")
-	switch rapid.IntRange(0, 7).Draw(q.t, "what") {
+	switch rapid.IntRange(0, 8).Draw(q.t, "what") {
 	case 0, 1:
 		q.add()
 	case 2:
@@ -80,6 +80,11 @@ func (q *randomGroup) randomEvent() {
 		}
 	case 7:
 		q.now = q.now.Add(time.Duration(rapid.IntRange(0, 120).Draw(q.t, "seconds")) * time.Second)
+	case 8:
+		q.put(id, func(m *Member) { m.Priority = request.PriorityHigh })
+		if rapid.Bool().Draw(q.t, "ends before the next plan") {
+			q.members.Remove(id)
+		}
 	}
 }
 
@@ -184,13 +189,17 @@ func (q *randomGroup) move(id string) {
 			q.t.Fatalf("%s has ended and has a place", id)
 		}
 	}
-	// The order is the same after the record is loaded.
+}
+
+// checkLoaded fails unless the order is the same after the record is loaded.
+func (q *randomGroup) checkLoaded() {
+	want := q.members.Order(q.state, q.members.Len())
 	loaded := NewMembers()
 	for _, id := range rapid.Permutation(want).Draw(q.t, "loaded") {
 		m, _ := q.members.Get(id)
 		loaded.Put(m)
 	}
-	if got := loaded.Order(state, loaded.Len()); !slices.Equal(got, want) {
+	if got := loaded.Order(q.state, loaded.Len()); len(got) != q.members.Len() || !slices.Equal(got, want) {
 		q.t.Fatalf("%v is loaded, not %v", got, want)
 	}
 }
@@ -204,6 +213,7 @@ func TestRandomEvents(t *testing.T) {
 			for range rapid.IntRange(10, 80).Draw(t, "steps") {
 				q.randomEvent()
 				q.plan()
+				q.checkLoaded()
 			}
 			q.drain()
 		})
