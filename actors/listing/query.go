@@ -61,6 +61,17 @@ func (s ShardSet) Merge(other []byte) {
 	}
 }
 
+// Intersect removes the shards that are not in another set.
+func (s ShardSet) Intersect(other []byte) {
+	if len(other) != len(s) {
+		clear(s)
+		return
+	}
+	for i, b := range other {
+		s[i] &= b
+	}
+}
+
 // Missing are the shards that are not in the set, in order.
 func (s ShardSet) Missing() []int {
 	var out []int

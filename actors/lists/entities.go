@@ -108,32 +108,53 @@ func (l *Lists) ServeEntities(ctx context.Context, c *clusterpb.EntityListCall) 
 // fails while some of them move between nodes.
 func (l *Lists) Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error) {
 	return askAll(ctx, l, "count members", func(ctx context.Context) ([]message.Member, listing.ShardSet, error) {
-		res, err := l.membersHere(ctx, of)
-		if err != nil {
-			return nil, nil, err
-		}
-		return res.Members, res.Shards, nil
+		return allPages(of, func(page *registry.Members) (*registry.FoundMembers, error) {
+			return ask[*registry.FoundMembers](ctx, l, page)
+		})
 	}, func(ctx context.Context, to placement.Member) ([]message.Member, listing.ShardSet, error) {
-		var res clusterpb.CensusResult
-		call := &clusterpb.CensusCall{}
-		if of.Kind == record.KindGroup {
-			call.Group = of.ID
-		} else {
-			call.CompletionGroup = of.ID
-		}
-		if err := l.cfg.Call(ctx, to, KindMembers, call, &res); err != nil {
-			return nil, nil, err
-		}
-		part := make([]message.Member, len(res.GetMembers()))
-		for i, m := range res.GetMembers() {
-			part[i] = message.DecodeMember(m)
-		}
-		return part, res.GetShards(), nil
+		return allPages(of, func(page *registry.Members) (*registry.FoundMembers, error) {
+			return l.membersAt(ctx, to, page)
+		})
 	})
 }
 
-func (l *Lists) membersHere(ctx context.Context, of record.Address) (*registry.FoundMembers, error) {
-	return ask[*registry.FoundMembers](ctx, l, &registry.Members{Of: of})
+// membersPage keeps an answer far below the size limit of requests between nodes.
+const membersPage = 10_000
+
+// allPages returns the members that one node has, and the shards that it had for every page.
+func allPages(of record.Address, read func(*registry.Members) (*registry.FoundMembers, error)) (members []message.Member, shards listing.ShardSet, _ error) {
+	for after := ""; ; {
+		page, err := read(&registry.Members{Of: of, After: after, Limit: membersPage})
+		if err != nil {
+			return nil, nil, err
+		}
+		if after == "" {
+			shards = page.Shards
+		}
+		shards.Intersect(page.Shards)
+		members = append(members, page.Members...)
+		if after = page.Next; after == "" {
+			return members, shards, nil
+		}
+	}
+}
+
+func (l *Lists) membersAt(ctx context.Context, to placement.Member, page *registry.Members) (*registry.FoundMembers, error) {
+	call := &clusterpb.CensusCall{After: page.After, Limit: int32(page.Limit)}
+	if page.Of.Kind == record.KindGroup {
+		call.Group = page.Of.ID
+	} else {
+		call.CompletionGroup = page.Of.ID
+	}
+	var res clusterpb.CensusResult
+	if err := l.cfg.Call(ctx, to, KindMembers, call, &res); err != nil {
+		return nil, err
+	}
+	found := &registry.FoundMembers{Shards: res.GetShards(), Next: res.GetNext()}
+	for _, m := range res.GetMembers() {
+		found.Members = append(found.Members, message.DecodeMember(m))
+	}
+	return found, nil
 }
 
 // ServeMembers answers a request from another node.
@@ -142,11 +163,11 @@ func (l *Lists) ServeMembers(ctx context.Context, c *clusterpb.CensusCall) (*clu
 	if of.ID == "" {
 		of = record.Address{Kind: record.KindCompletion, ID: c.GetCompletionGroup()}
 	}
-	res, err := l.membersHere(ctx, of)
+	res, err := ask[*registry.FoundMembers](ctx, l, &registry.Members{Of: of, After: c.GetAfter(), Limit: int(c.GetLimit())})
 	if err != nil {
 		return nil, err
 	}
-	out := &clusterpb.CensusResult{Shards: res.Shards}
+	out := &clusterpb.CensusResult{Shards: res.Shards, Next: res.Next}
 	for i := range res.Members {
 		out.Members = append(out.Members, message.EncodeMember(&res.Members[i]))
 	}

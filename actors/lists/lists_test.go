@@ -32,10 +32,12 @@ import (
 type cluster struct {
 	here, there listing.ShardSet
 	silent      bool
+	// atFirst are the shards of the other node when it sends the first page of members.
+	atFirst listing.ShardSet
 }
 
 func newCluster(half int) *cluster {
-	c := &cluster{listing.NewShardSet(), listing.NewShardSet(), false}
+	c := &cluster{here: listing.NewShardSet(), there: listing.NewShardSet()}
 	for n := range record.Shards {
 		if n < half {
 			c.here.Add(n)
@@ -43,6 +45,7 @@ func newCluster(half int) *cluster {
 			c.there.Add(n)
 		}
 	}
+	c.atFirst = slices.Clone(c.there)
 	return c
 }
 
@@ -56,10 +59,12 @@ func (c *cluster) lists(records *record.Store) *lists.Lists {
 			}
 			return &registry.Listed{Shards: c.here}, nil
 		},
-		Call: func(_ context.Context, _ placement.Member, kind string, _, res proto.Message) error {
+		Call: func(_ context.Context, _ placement.Member, kind string, req, res proto.Message) error {
 			switch {
 			case c.silent:
 				return errors.New("no answer")
+			case kind == lists.KindMembers && req.(*clusterpb.CensusCall).GetAfter() == "":
+				proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "first"}}, Shards: c.atFirst, Next: "first"})
 			case kind == lists.KindMembers:
 				proto.Merge(res, &clusterpb.CensusResult{Members: []*clusterpb.Member{{Id: "there"}}, Shards: c.there})
 			default:
@@ -75,8 +80,15 @@ func TestMembersAreAllOrNone(t *testing.T) {
 	c := newCluster(100)
 	of := record.Address{Kind: record.KindGroup, ID: "q"}
 	members, err := c.lists(actorstest.Records()).Members(t.Context(), of)
-	if err != nil || len(members) != 2 {
+	if err != nil || len(members) != 3 {
 		t.Errorf("%v, %v", members, err)
+	}
+	for _, shards := range []listing.ShardSet{c.atFirst, c.there} {
+		shards[len(shards)-1] ^= 1
+		if members, err = c.lists(actorstest.Records()).Members(t.Context(), of); err == nil {
+			t.Errorf("%v, although one page lacks a shard", members)
+		}
+		shards[len(shards)-1] ^= 1
 	}
 	c.silent = true
 	if members, err = c.lists(actorstest.Records()).Members(t.Context(), of); err == nil || members != nil {

@@ -218,3 +218,18 @@ func TestStop(t *testing.T) {
 		}
 	})
 }
+
+func TestMembersInPages(t *testing.T) {
+	inRegistry(t, func(w *fixture) {
+		w.begin()
+		for id, group := range map[string]string{"a": "q", "b": "other", "c": "q", "d": "q"} {
+			w.ask(&message.Create{ID: id, State: actorstest.Transfer(request.Spec{ID: id, Group: group}, transfer.PhaseIdle)})
+		}
+		q := record.Address{Kind: record.KindGroup, ID: "q"}
+		first := w.ask(&registry.Members{Of: q, Limit: 2}).(*registry.FoundMembers)
+		last := w.ask(&registry.Members{Of: q, Limit: 2, After: first.Next}).(*registry.FoundMembers)
+		if len(first.Members) != 2 || first.Next != "c" || len(last.Members) != 1 || last.Members[0].ID != "d" || last.Next != "" {
+			w.Errorf("%v up to %q, then %v up to %q", first.Members, first.Next, last.Members, last.Next)
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/catalog"
 	"godwit/actors/lease"
 	"godwit/actors/listing"
 	"godwit/actors/message"
@@ -26,11 +27,16 @@ type (
 		IDs    []string
 		Shards listing.ShardSet
 	}
-	// Members requests the transfers of a group.
-	Members struct{ Of record.Address }
-	// FoundMembers answers Members for some shards.
+	// Members requests the transfers of a group after an id, up to Limit; 0 is no limit.
+	Members struct {
+		Of    record.Address
+		After string
+		Limit int
+	}
+	// FoundMembers answers Members for some shards. Next is the After of the next page, "" for none.
 	FoundMembers struct {
 		Members []message.Member
+		Next    string
 		Shards  listing.ShardSet
 	}
 )
@@ -93,12 +99,16 @@ func (r *registry) onMembers(ctx actor.Context, msg *Members) {
 	if msg.Of.Kind == record.KindGroup {
 		q = &listing.Query{Group: msg.Of.ID}
 	}
+	q.Order, q.After = catalog.ByID, listing.Cursor{ID: msg.After}
 	out := &FoundMembers{Shards: r.loadedShards()}
 	r.index.Each(q, func(e *listing.Entry) bool {
 		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {
 			out.Members = append(out.Members, e.Member())
+			if len(out.Members) == msg.Limit {
+				out.Next = e.ID
+			}
 		}
-		return true
+		return out.Next == ""
 	})
 	ctx.Respond(out)
 }

@@ -2335,8 +2335,11 @@ type CensusCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Group           string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	CompletionGroup string                 `protobuf:"bytes,2,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Asks for the members behind this id, at most limit; 0 is no limit.
+	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	Limit         int32  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CensusCall) Reset() {
@@ -2383,11 +2386,27 @@ func (x *CensusCall) GetCompletionGroup() string {
 	return ""
 }
 
+func (x *CensusCall) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *CensusCall) GetLimit() int32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
 type CensusResult struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Members []*Member              `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
 	// A bit for each shard whose transfers the node knows.
-	Shards        []byte `protobuf:"bytes,2,opt,name=shards,proto3" json:"shards,omitempty"`
+	Shards []byte `protobuf:"bytes,2,opt,name=shards,proto3" json:"shards,omitempty"`
+	// The value of after for the next page, empty on the last one.
+	Next          string `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2434,6 +2453,13 @@ func (x *CensusResult) GetShards() []byte {
 		return x.Shards
 	}
 	return nil
+}
+
+func (x *CensusResult) GetNext() string {
+	if x != nil {
+		return x.Next
+	}
+	return ""
 }
 
 // Member is what a set is told of one of its transfers.
@@ -3525,14 +3551,17 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x10EntityListResult\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +
-	"\x06shards\x18\x03 \x01(\fR\x06shards\"M\n" +
+	"\x06shards\x18\x03 \x01(\fR\x06shards\"y\n" +
 	"\n" +
 	"CensusCall\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12)\n" +
-	"\x10completion_group\x18\x02 \x01(\tR\x0fcompletionGroup\"[\n" +
+	"\x10completion_group\x18\x02 \x01(\tR\x0fcompletionGroup\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\x05R\x05limit\"o\n" +
 	"\fCensusResult\x123\n" +
 	"\amembers\x18\x01 \x03(\v2\x19.godwit.cluster.v1.MemberR\amembers\x12\x16\n" +
-	"\x06shards\x18\x02 \x01(\fR\x06shards\"\xe0\x02\n" +
+	"\x06shards\x18\x02 \x01(\fR\x06shards\x12\x12\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\xe0\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x1a\n" +
