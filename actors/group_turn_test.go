@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -94,4 +95,34 @@ func TestGroupTurnLost(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestGroupPauseMessages pauses a group in which every member has a turn: each is asked about
+// once to give it back, not once for each answer of another member, and none
+// starts in place of those that stop.
+func TestGroupPauseMessages(t *testing.T) {
+	inCluster(t, 30, 3, func(c *testCluster) {
+		const members = 150
+		c.slow()
+		c.group(group.Spec{Name: "q"})
+		ids := c.queueUp(members, ofGroup("q"))
+		settle(time.Second)
+		var asked atomic.Int64
+		c.arrives.set(func(_, kind string) {
+			if kind == "turn" {
+				asked.Add(1)
+				time.Sleep(10 * time.Millisecond) // the network
+			}
+		})
+		c.change("q", group.Change{Paused: new(true)})
+		settle(time.Second)
+		if n, running := asked.Load(), c.running(ids); n > 3*members || len(running) > 0 {
+			t.Errorf("%d requests to %d members, and %v run", n, members, running)
+		}
+		for _, id := range ids[members-30:] {
+			if c.get(c.any(0), id).State.Attempts > 0 {
+				t.Fatalf("%s was started", id)
+			}
+		}
+	})
 }

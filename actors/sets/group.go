@@ -1,7 +1,6 @@
 package sets
 
 import (
-	"context"
 	"errors"
 	"time"
 
@@ -38,12 +37,17 @@ type groupLogic struct {
 	// reports has the last report of each member; step counts reports.
 	reports map[string]memberReport
 	step    uint64
+	// revoking has the members to which a request to give the turn back is under way.
+	revoking map[string]bool
 	// counting: members are being counted. waitingReplies are answered afterwards.
 	counting       bool
 	waitingReplies []countedReply
 	// timer is for the next count, nil if there is none; due is its time.
 	timer *time.Timer
 	due   time.Time
+	// nextPlan is when reports may lead to a plan again; planScheduled: one is waiting for that.
+	nextPlan      time.Time
+	planScheduled bool
 }
 
 // memberReport is the last report of a member. Reports may be out of order, and a granted turn
@@ -78,12 +82,14 @@ type (
 	// turnConfirmed reports that a member knows of its turn, turnRefused that the message failed.
 	turnConfirmed struct{ id string }
 	turnRefused   struct{ id string }
+	// revokeSent reports that a member was asked to give its turn back.
+	revokeSent struct{ id string }
 )
 
 func (l *groupLogic) load(ctx actor.Context, body []byte) error {
 	l.body, l.exists = &recordpb.Group{}, body != nil
-	l.members, l.reports = group.NewMembers(), map[string]memberReport{}
-	l.complete, l.counting = false, false
+	l.members, l.reports, l.revoking = group.NewMembers(), map[string]memberReport{}, map[string]bool{}
+	l.complete, l.counting, l.planScheduled = false, false, false
 	stopTimers(l.timer)
 	l.timer = nil
 	if !l.exists {
@@ -186,8 +192,8 @@ func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 		// It has another owner now, and the turn may have been granted to the previous one.
 		l.sendTurns(ctx, []string{m.GetId()}, true)
 	}
-	l.updateTurns(ctx)
-	l.countLater(ctx, recountInterval)
+	l.updateTurnsSoon(ctx)
+	l.countLater(ctx, l.recountDelay())
 	return nil
 }
 
@@ -272,64 +278,15 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 	return nil
 }
 
-// updateTurns is queued after a write.
-type updateTurns struct{}
-
-func (l *groupLogic) execute(ctx actor.Context, effect any) {
-	if _, ok := effect.(updateTurns); ok {
-		l.updateTurns(ctx)
-	}
-}
-
-// updateTurns grants and revokes turns.
-func (l *groupLogic) updateTurns(ctx actor.Context) {
-	if !l.complete {
-		return
-	}
-	now := time.Now()
-	grant, revoke := group.Plan(l.state, l.members, now)
-	for _, id := range grant {
-		m, _ := l.members.Get(id)
-		m.Turn = true
-		l.members.Put(m)
-		h := l.newReport(id)
-		h.granted, h.confirmed = true, false
-		l.reports[id] = h
-	}
-	l.sendTurns(ctx, grant, true)
-	l.sendTurns(ctx, revoke, false)
-	if next := group.NextPlan(l.state, l.members, now); !next.IsZero() {
-		l.countLater(ctx, min(next.Sub(now), recountInterval))
-	}
-}
-
-func (l *groupLogic) sendTurns(ctx actor.Context, ids []string, granted bool) {
-	if len(ids) == 0 {
-		return
-	}
-	name, report := l.At.ID, l.Reporter(ctx)
-	l.Go(ctx, func(c context.Context) any {
-		each(ids, func(id string) {
-			c, cancel := context.WithTimeout(c, requests.AskTimeout)
-			defer cancel()
-			_, err := l.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})
-			switch {
-			case err != nil:
-				report(&turnRefused{id: id})
-			case granted:
-				report(&turnConfirmed{id: id})
-			}
-		})
-		return nil
-	})
-}
-
 func (l *groupLogic) onResult(ctx actor.Context, msg any) {
 	switch msg := msg.(type) {
 	case *recount:
 		l.timer = nil
 		l.updateTurns(ctx)
 		l.count(ctx)
+	case *planDue:
+		l.planScheduled = false
+		l.updateTurns(ctx)
 	case *counted:
 		l.onCounted(ctx, msg)
 	case *turnConfirmed:
@@ -338,7 +295,10 @@ func (l *groupLogic) onResult(ctx actor.Context, msg any) {
 			h.confirmed = true
 			l.reports[msg.id] = h
 		}
+	case *revokeSent:
+		delete(l.revoking, msg.id)
 	case *turnRefused:
+		delete(l.revoking, msg.id)
 		// The next count shows whether it has its turn.
 		if h, ok := l.reports[msg.id]; ok {
 			h.granted = false

@@ -28,6 +28,14 @@ func (l *groupLogic) count(ctx actor.Context) {
 	})
 }
 
+// recountRate is how many members a second the regular counts of a group may fetch.
+const recountRate = 4000
+
+// recountDelay returns the time between two regular counts.
+func (l *groupLogic) recountDelay() time.Duration {
+	return max(recountInterval, time.Duration(l.members.Len())*time.Second/recountRate)
+}
+
 // countLater schedules the next count, unless an earlier one is scheduled.
 func (l *groupLogic) countLater(ctx actor.Context, after time.Duration) {
 	due := time.Now().Add(after)
@@ -77,7 +85,7 @@ func (l *groupLogic) onCounted(ctx actor.Context, msg *counted) {
 	l.updateTurns(ctx)
 	l.answerCounted(ctx)
 	if l.members.Len() > 0 {
-		l.countLater(ctx, recountInterval)
+		l.countLater(ctx, l.recountDelay())
 	}
 }
 
