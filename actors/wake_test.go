@@ -3,6 +3,7 @@ package actors_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/endpoint"
 	"godwit/endpoint/webhook"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -222,6 +224,40 @@ func TestHistoryOfAttempts(t *testing.T) {
 			if a.Node != "n1" || a.URL != "https://origin.example/a" || a.Time.IsZero() {
 				b.Errorf("remembered: %+v", a)
 			}
+		}
+	})
+}
+
+// TestManyDueAtOnce: transfers with the same start time do not all become actors together, and all
+// of them run.
+func TestManyDueAtOnce(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		const slots, many = 2, 40
+		b.config = func(c *actors.Config) {
+			c.Slots = slots
+			c.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+				return storagetest.Fault{Delay: 10 * time.Millisecond}
+			}}).Records(c.Records)
+		}
+		sys, start := b.node(), time.Now().Add(time.Minute)
+		var ids []string
+		for i := 0; len(ids) < many; i++ {
+			if id := fmt.Sprint("t", i); actors.ShardOf(id) == 0 {
+				ids = append(ids, id)
+				b.create(sys, b.spec(id, func(s *request.Spec) { s.Start = start }), true)
+			}
+		}
+		settle(time.Until(start))
+		most := 0
+		for range 500 {
+			most = max(most, sys.Actors())
+			settle(10 * time.Millisecond)
+		}
+		if most > many/4 {
+			t.Errorf("%d actors at a time", most)
+		}
+		for _, id := range ids {
+			b.want(sys, id, transfer.PhaseCompleted)
 		}
 	})
 }

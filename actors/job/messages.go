@@ -42,4 +42,4 @@ type Lost struct {
 type RetryRefused struct{ ID string }
 
 // WakeUp wakes a paused transfer.
-type WakeUp struct{ ID string }
+type WakeUp struct{}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/job"
 	"godwit/actors/listing"
 	"godwit/actors/ownership"
 	"godwit/actors/record"
@@ -152,7 +151,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 	s.reportEndAgain(t.entry)
 	s.proceed(ctx, t)
 	if l.mayResume && t.otherOwner == nil {
-		s.deliver(ctx, t, &job.WakeUp{ID: t.entry.ID}, nil)
+		s.wake(ctx, t)
 	}
 }
 

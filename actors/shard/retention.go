@@ -32,8 +32,10 @@ func (s *shard) receiveUpkeep(ctx actor.Context) bool {
 		s.onPurged(ctx, msg)
 	case *sweep:
 		s.onSweep(ctx)
-	case *job.WakeUp:
-		s.onWakeUp(ctx, msg)
+	case *wakeDue:
+		s.onWakeDue(ctx)
+	case *wakeTimedOut:
+		s.endWake(ctx, msg.transfer)
 	case *restarted:
 		s.onRestarted(msg)
 	case *quarantinedRecord:
@@ -46,19 +48,6 @@ func (s *shard) receiveUpkeep(ctx actor.Context) bool {
 
 // sweep starts the deletion of expired transfers.
 type sweep struct{}
-
-// sweeping has the timer of the next sweep and its time.
-type sweeping struct {
-	timer *time.Timer
-	at    time.Time
-}
-
-func (w *sweeping) stop() {
-	if w.timer != nil {
-		w.timer.Stop()
-	}
-	w.timer = nil
-}
 
 // scheduleExpiry schedules a sweep for when an ended transfer expires. All transfers of a shard
 // share one timer.
@@ -82,7 +71,7 @@ func (t *transferRow) due(now time.Time, k record.Retention) time.Time {
 
 func (s *shard) sweepAt(ctx actor.Context, at time.Time) {
 	s.sweeping.stop()
-	s.sweeping = sweeping{at: at, timer: scope.SendLater(ctx, max(time.Until(at), minSweepInterval), &sweep{})}
+	s.sweeping = alarm{at: at, timer: scope.SendLater(ctx, max(time.Until(at), minSweepInterval), &sweep{})}
 }
 
 // onSweep deletes expired transfers through their actors, and schedules the next sweep.

@@ -37,7 +37,8 @@ type shard struct {
 	// began is when this node acquired the shard.
 	began time.Time
 	// sweeping deletes expired transfers.
-	sweeping sweeping
+	sweeping alarm
+	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int
 	// leaving: the shard is being released or stopped, and starts nothing new.
@@ -63,8 +64,6 @@ type transferRow struct {
 	creator *creator
 	// crashed is the time of the actor's last crash, or nil.
 	crashed *time.Time
-	// timer wakes it while it is paused.
-	timer *time.Timer
 	// report cancels the last report to its group, when there is a newer one.
 	report context.CancelFunc
 	// followed is when a client last followed it. It is shared with the actor.
@@ -81,6 +80,8 @@ type transferRow struct {
 	restarting bool
 	// retried: a retry was requested, and its actor may not have handled it yet.
 	retried bool
+	// wakeQueued: it is in the queue of transfers to wake.
+	wakeQueued bool
 	// purged: its record is deleted, and it is removed when its actor has ended.
 	purged bool
 }
@@ -169,7 +170,8 @@ func (s *shard) onStarted(ctx actor.Context) {
 func (s *shard) onStopping(ctx actor.Context) {
 	s.scope.Stop()
 	s.sweeping.stop()
-	s.stopTimers()
+	s.waking.next.stop()
+	s.waking.timeout.stop()
 	s.releaseAll(ctx)
 	for _, t := range s.transfers {
 		for _, h := range t.release() {
@@ -294,6 +296,9 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	s.reportToSets(ctx, before, t)
 	s.scheduleExpiry(ctx, t)
 	s.scheduleWake(ctx, t)
+	if t.entry.Runs() {
+		s.endWake(ctx, t)
+	}
 }
 
 // reportToSets reports changes of a transfer to its groups.
@@ -329,6 +334,7 @@ func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
 	}
 	t.retried = false
 	t.stop(ctx)
+	s.endWake(ctx, t)
 }
 
 // onLost stops an actor that cannot continue. If its record is invalid, the transfer is shown as
