@@ -81,6 +81,13 @@ func (r *run) selected(ctx context.Context) error {
 	began := time.Now()
 	q := r.job.Query
 	q.Limit, q.Brief, q.Order, q.Descending = page, true, 0, false
+	switch r.job.Event.(type) {
+	case transfer.Pause, transfer.Cancel:
+		// The newest first: queued transfers would start in place of those that stop.
+		if !r.job.DryRun {
+			q.Descending, q.After = true, actors.Cursor{Key: began.UnixNano() + 1}
+		}
+	}
 	if q.Statuses = fitting(q.Statuses, r.job.Statuses); len(q.Statuses) == 0 {
 		return nil
 	}

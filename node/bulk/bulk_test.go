@@ -16,19 +16,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// shelf keeps transfers in order of creation and answers in pages of 3.
-type shelf struct {
+// fakeCluster keeps transfers in order of creation and answers in pages of 3.
+type fakeCluster struct {
 	mu     sync.Mutex
 	states []transfer.State
 }
 
-func (s *shelf) List(_ context.Context, q actors.Query) (actors.Page, error) {
+func (s *fakeCluster) List(_ context.Context, q actors.Query) (actors.Page, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var page actors.Page
-	for _, state := range s.states {
+	states := slices.Clone(s.states)
+	if q.Descending {
+		slices.Reverse(states)
+	}
+	for _, state := range states {
 		at := actors.Cursor{Key: state.Created.UnixNano(), ID: state.Spec.ID}
-		if at.Compare(q.After) <= 0 || !slices.Contains(q.Statuses, state.Phase.Status()) {
+		if q.Compare(at, q.After) <= 0 || !slices.Contains(q.Statuses, state.Phase.Status()) {
 			continue
 		}
 		page.Transfers, page.Next = append(page.Transfers, &record.Snapshot{State: state}), &at
@@ -40,11 +44,11 @@ func (s *shelf) List(_ context.Context, q actors.Query) (actors.Page, error) {
 	return page, nil
 }
 
-func (s *shelf) at(id string) int {
+func (s *fakeCluster) at(id string) int {
 	return slices.IndexFunc(s.states, func(t transfer.State) bool { return t.Spec.ID == id })
 }
 
-func (s *shelf) Get(_ context.Context, id string) (*record.Snapshot, error) {
+func (s *fakeCluster) Get(_ context.Context, id string) (*record.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if i := s.at(id); i >= 0 {
@@ -53,7 +57,7 @@ func (s *shelf) Get(_ context.Context, id string) (*record.Snapshot, error) {
 	return nil, &errcode.Error{Code: errcode.NotFound}
 }
 
-func (s *shelf) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.Snapshot, error) {
+func (s *fakeCluster) Command(_ context.Context, id string, ev transfer.Event, _ string) (*record.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if id == "t5" {
@@ -81,7 +85,7 @@ func TestRun(t *testing.T) {
 		"named":     {Job{IDs: []string{"t0", "t1", "t5", "none", "done"}}, 3, 2, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &shelf{}
+			s := &fakeCluster{}
 			for i := range 9 {
 				phase := transfer.PhaseIdle
 				if i%3 == 0 {
@@ -98,6 +102,9 @@ func TestRun(t *testing.T) {
 			}
 			test.job.DryRun = false
 			done, err := Run(t.Context(), s, test.job)
+			if name == "all" && slices.Index(done.IDs, "t8") > slices.Index(done.IDs, "t0") {
+				t.Errorf("the oldest are canceled first: %v", done.IDs)
+			}
 			slices.SortFunc(done.IDs, cmp.Compare[string])
 			slices.SortFunc(dry.IDs, cmp.Compare[string])
 			if err != nil || !slices.Equal(done.IDs, dry.IDs) || done.Changed != test.changed || len(done.Refused) != test.refused {

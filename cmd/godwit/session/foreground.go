@@ -55,12 +55,19 @@ func (s *Session) PauseAll(transfers ...*pb.Transfer) {
 		return
 	}
 	s.stopBy = time.Now().Add(stopTimeout)
+	if s.Hosting() && len(transfers) > MaxCalls {
+		return // they stop with the node, which is faster than a write for each
+	}
 	ctx, cancel := context.WithDeadline(context.Background(), s.stopBy)
 	defer cancel()
 	transferService := godwitv1connect.NewTransferServiceClient(s.node, node.AttachedURL)
 	var g errgroup.Group
 	g.SetLimit(MaxCalls)
-	for _, t := range transfers {
+	// The newest first: queued transfers would start in place of those that stop.
+	for _, t := range slices.Backward(transfers) {
+		if ctx.Err() != nil {
+			break
+		}
 		g.Go(func() error {
 			// Errors are ignored: the transfer may have ended, or must not be interrupted.
 			_, _ = transferService.PauseTransfer(ctx, connect.NewRequest(&pb.PauseTransferRequest{Id: t.GetId(), Unattended: true}))
