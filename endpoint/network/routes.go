@@ -270,6 +270,10 @@ func (c Config) route(r routeKey) (*Route, *errcode.Error) {
 	return t, nil
 }
 
+// maxIdle bounds the idle connections to all hosts together. A list with thousands of hosts would
+// use up the descriptors of the process.
+const maxIdle = 256
+
 // transport makes one without a time for answers: each request has its own.
 func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Error) {
 	security, e := tlsConfig(c.RootCAs, r)
@@ -291,6 +295,7 @@ func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Err
 		MaxResponseHeaderBytes: c.MaxHeaderBytes,
 		DisableCompression:     true,
 		DisableKeepAlives:      c.OneRequest,
+		MaxIdleConns:           maxIdle,
 		MaxIdleConnsPerHost:    c.MaxIdlePerHost,
 		IdleConnTimeout:        c.IdleTimeout,
 		ReadBufferSize:         c.ReadBuffer,

@@ -1,6 +1,11 @@
 package network
 
 import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"testing"
 
@@ -42,5 +47,37 @@ func TestProxyOf(t *testing.T) {
 		if e != nil || got != tc.want {
 			t.Errorf("%+v, %s: %q, %v, want %q", tc.network, tc.url, got, e, tc.want)
 		}
+	}
+}
+
+// TestIdleConnectionsAreBounded asks many hosts, all served by one server. The connection to the
+// last is kept, that to the first is not.
+func TestIdleConnectionsAreBounded(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	transport, e := Config{}.transport(routeKey{}, false)
+	if e != nil {
+		t.Fatal(e)
+	}
+	defer transport.CloseIdleConnections()
+	dials := 0
+	transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		dials++
+		return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
+	}
+	connects := func(host int) bool {
+		before := dials
+		res, err := transport.RoundTrip(&http.Request{URL: &url.URL{Scheme: "http", Host: fmt.Sprint("h", host, ".example")}, Header: http.Header{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+		return dials > before
+	}
+	for host := range maxIdle + 1 {
+		connects(host)
+	}
+	if last, first := connects(maxIdle), connects(0); last || !first {
+		t.Errorf("a new connection to the last host: %v, to the first: %v", last, first)
 	}
 }
