@@ -19,6 +19,8 @@ type options struct {
 	rows, tools []string
 	// rounds is how often each command is measured.
 	rounds int
+	// warmup runs each command once more before it is measured.
+	warmup bool
 	// scale multiplies the sizes of the speed scenario.
 	scale float64
 	// dir is where the work folder is made; keep leaves it there.
@@ -49,6 +51,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.StringVar(&rows, "row", "", "comma-separated `rows` of the speed scenario (default all): "+strings.Join(rowNames(), ", "))
 	fs.StringVar(&tools, "tool", "", "comma-separated `parts` of the names of tools to run (default all)")
 	fs.IntVar(&o.rounds, "rounds", 3, "how often each command is measured")
+	fs.BoolVar(&o.warmup, "warmup", false, "run each command of the speed scenario once before each measurement, so that it does not depend on the tool before")
 	fs.Float64Var(&o.scale, "scale", 1, "factor for the sizes of the speed scenario, such as 0.01 for a smoke run")
 	fs.StringVar(&o.dir, "dir", "", "existing `folder` to work in (default the system's temporary folder)")
 	fs.BoolVar(&o.keep, "keep", false, "leave the work folder, with the logs of servers and tools, in place")

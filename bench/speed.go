@@ -173,6 +173,9 @@ func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
 				continue
 			}
 			took, err := r.once(ctx, o, s, tools[at], template)
+			if o.warmup && err == nil {
+				took, err = r.once(ctx, o, s, tools[at], template)
+			}
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
