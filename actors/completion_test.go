@@ -84,13 +84,17 @@ func event(id string, data any) (webhook.Event, error) {
 func (r *receiver) outlets() actors.TaskActions {
 	return actors.TaskActions{
 		Deliver: r.deliver,
-		Finished: func(id string, _ time.Time, c *actors.Completion, members []*record.Snapshot) (webhook.Event, error) {
+		Member: func(m *record.Snapshot) ([]byte, error) {
+			return []byte(m.State.Spec.ID + " " + m.State.Phase.Status()), nil
+		},
+		Finished: func(id string, _ time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			t := deliveredEvent{
 				Completion: c.State.Spec.ID, Total: c.Total, Completed: c.Completed, Failed: c.Failed, Canceled: c.Canceled,
 				Members: map[string]string{},
 			}
 			for _, m := range members {
-				t.Members[m.State.Spec.ID] = m.State.Phase.Status()
+				id, status, _ := strings.Cut(string(m), " ")
+				t.Members[id] = status
 			}
 			return event(id, t)
 		},

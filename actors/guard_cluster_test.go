@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/record"
 	"godwit/endpoint/webhook"
 	"godwit/storage/storagetest"
 	"godwit/transfer/task"
@@ -19,7 +18,7 @@ func TestPausedAttempt(t *testing.T) {
 	var away, paused atomic.Bool
 	rendering := func(cfg *actors.Config) {
 		render := cfg.TaskActions.Finished
-		cfg.TaskActions.Finished = func(id string, at time.Time, c *actors.Completion, members []*record.Snapshot) (webhook.Event, error) {
+		cfg.TaskActions.Finished = func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			if paused.CompareAndSwap(false, true) {
 				away.Store(true)
 				pass(12 * time.Second)

@@ -3,9 +3,12 @@ package actors_test
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"godwit/actors"
+	"godwit/actors/record"
 	"godwit/endpoint/webhook"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
@@ -63,6 +66,28 @@ func TestWebhookForms(t *testing.T) {
 			}, rareRenewals)
 		})
 	}
+}
+
+// TestLargeEvent: members are rendered only as long as the event can hold them.
+func TestLargeEvent(t *testing.T) {
+	var rendered atomic.Int64
+	inCluster(t, 1, 0, func(c *testCluster) {
+		r := c.withReceiver()
+		configure := c.config
+		c.config = func(cfg *actors.Config) {
+			configure(cfg)
+			cfg.TaskActions.Member = func(*record.Snapshot) ([]byte, error) {
+				rendered.Add(1)
+				return make([]byte, 9<<20), nil
+			}
+		}
+		c.start("n1")
+		c.fired("g", 5)
+		c.wantCompletion("g", completion.PhaseDone)
+		if got := r.last(); got.Total != 5 || len(got.Members) != 0 || rendered.Load() != 2 {
+			c.Errorf("%d of %d members were sent, %d rendered", len(got.Members), got.Total, rendered.Load())
+		}
+	})
 }
 
 // TestTaskChanged gives a task another receiver, gives it up, and removes it.

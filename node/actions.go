@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/record"
 	"godwit/endpoint/webhook"
 	"godwit/node/command"
 	"godwit/node/config"
@@ -53,7 +52,8 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 			hook, ok := o.channels[name]
 			return hook, ok
 		},
-		Finished: func(id string, at time.Time, c *actors.Completion, members []*record.Snapshot) (webhook.Event, error) {
+		Member: translate.FinishedMember,
+		Finished: func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			data, err := translate.Finished(*c, members)
 			return finished(id, at, c, data, err)
 		},

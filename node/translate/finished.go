@@ -3,6 +3,7 @@ package translate
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"godwit/actors"
 	"godwit/actors/record"
@@ -12,27 +13,18 @@ import (
 
 // Finished renders what a background task is told: the completion group as the
 // API shows it, with all its members under "transfers".
-func Finished(c actors.Completion, members []*record.Snapshot) ([]byte, error) {
+func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 	codec := strictjson.Codec("json")
 	group, err := codec.Marshal(ToCompletion(c))
 	if err != nil {
 		return nil, fmt.Errorf("render the group: %w", err)
 	}
-	var out bytes.Buffer
-	out.Write(bytes.TrimSuffix(group, []byte("}")))
-	out.WriteString(`,"transfers":[`)
-	for i := range members {
-		one, err := codec.Marshal(ToMessage(members[i]))
-		if err != nil {
-			return nil, fmt.Errorf("render a member: %w", err)
-		}
-		if i > 0 {
-			out.WriteByte(',')
-		}
-		out.Write(one)
-	}
-	out.WriteString("]}")
-	return out.Bytes(), nil
+	return slices.Concat(bytes.TrimSuffix(group, []byte("}")), []byte(`,"transfers":[`), bytes.Join(members, []byte(",")), []byte("]}")), nil
+}
+
+// FinishedMember renders a member for [Finished].
+func FinishedMember(member *record.Snapshot) ([]byte, error) {
+	return strictjson.Codec("json").Marshal(ToMessage(member))
 }
 
 // FinishedSummary is Finished without the members; "transfersUrl" is where they are

@@ -20,9 +20,11 @@ type Actions struct {
 	Run func(ctx context.Context, name string, stdin []byte, taskID string, attempt int) CommandResult
 	// Channel returns the webhook for the notifications of a channel.
 	Channel func(name string) (request.Webhook, bool)
+	// Member renders a member of a group for Finished.
+	Member func(*record.Snapshot) ([]byte, error)
 	// Finished returns the event for a finished group with all members; Summary returns it with a
 	// link to them.
-	Finished func(id string, at time.Time, c *requests.Completion, members []*record.Snapshot) (webhook.Event, error)
+	Finished func(id string, at time.Time, c *requests.Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *requests.Completion) (webhook.Event, error)
 	// Notice returns the event for a notification.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)

@@ -6,31 +6,21 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"godwit/actors/message"
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
 	"godwit/actors/tracing"
 	"godwit/endpoint/webhook"
-	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
-	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
 
-const (
-	// maxEvent is the largest event that is sent to a webhook with all members, in bytes.
-	maxEvent = 16 << 20
-	// payloadTimeout is the timeout for reading the members for one attempt.
-	payloadTimeout = 10 * time.Minute
-	// parallelReads is how many members are read in parallel.
-	parallelReads = 16
-)
+// maxEvent is the largest event that is sent to a webhook with all members, in bytes.
+const maxEvent = 16 << 20
 
 // Deliverer makes attempts of tasks. It is safe for concurrent use.
 type Deliverer struct {
@@ -75,96 +65,24 @@ func (d *Deliverer) Attempt(ctx context.Context, t *task.State, number int) *Out
 	return out
 }
 
-// firedGroup returns the group of a task as it was when it fired, so that every delivery has the
-// same content.
-func (d *Deliverer) firedGroup(ctx context.Context, t *task.State) (*requests.Completion, []*record.Snapshot, *errcode.Error) {
-	c, members, err := d.finishedGroup(ctx, t)
-	if err != nil {
-		return nil, nil, err
-	}
-	c.State.Phase, c.State.TaskID, c.State.Finished, c.State.Err, c.ETag = completion.PhaseTriggered, t.ID, time.Time{}, nil, ""
-	tally(c, members)
-	c.Task = &requests.Task{State: task.State{ID: t.ID, Phase: task.PhaseRunning}}
-	return c, members, nil
-}
-
-// tally counts the members by their records, since a group with a new owner may still be counting
-// them.
-func tally(c *requests.Completion, members []*record.Snapshot) {
-	c.Completed, c.Failed, c.Canceled, c.WaitingOn = 0, 0, 0, nil
-	for i := range members {
-		switch members[i].State.Phase {
-		case transfer.PhaseCompleted:
-			c.Completed++
-		case transfer.PhaseFailed:
-			c.Failed++
-		case transfer.PhaseCanceled:
-			c.Canceled++
-		}
-	}
-}
-
-// finishedGroup returns the group of a task with all its members.
-func (d *Deliverer) finishedGroup(ctx context.Context, t *task.State) (*requests.Completion, []*record.Snapshot, *errcode.Error) {
-	ctx, cancel := context.WithTimeout(ctx, payloadTimeout)
-	defer cancel()
-	var res clusterpb.CompletionState
-	if err := requests.Ask(ctx, d.Cluster, record.Address{Kind: record.KindCompletion, ID: t.CompletionGroup}, message.OpMembers, &clusterpb.Empty{}, &res); err != nil {
-		return nil, nil, record.AsError(err)
-	}
-	c := requests.DecodeCompletion(&res)
-	if completion.TaskID(c.State.Spec.ID, c.State.Run) != t.ID {
-		return nil, nil, replaced(t)
-	}
-	ids := res.GetGroup().GetMembers()
-	members := make([]*record.Snapshot, len(ids))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallelReads)
-	for i, id := range ids {
-		group.Go(func() error {
-			rec, err := d.Records.Read(ctx, id)
-			switch {
-			case err == nil:
-				members[i] = rec.Snapshot()
-			case err.Code == errcode.NotFound || err.Code == errcode.Quarantined:
-				members[i] = record.Unusable(id, err)
-			default:
-				return err
-			}
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return nil, nil, record.AsError(err)
-	}
-	return &c, members, nil
-}
-
-// replaced returns the error for a task whose group was replaced.
-func replaced(t *task.State) *errcode.Error {
-	return &errcode.Error{
-		Code: errcode.CompletionNotFound, Op: "run task", Subject: t.ID,
-		Message: "completion group " + t.CompletionGroup + " was made again since; what this task was to tell of is gone",
-	}
-}
-
 // sendWebhook sends the event to the receiver, and tries simpler forms if it refuses the first.
 func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *Outcome) {
-	c, members, err := d.firedGroup(ctx, t)
+	r, err := d.report(ctx, t, maxEvent)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
 	hook := t.Spec.Hook
-	hook.Headers = tracing.Carry(hook.Headers, commonTrace(members))
+	hook.Headers = tracing.Carry(hook.Headers, r.trace)
+	hook.Summary = hook.Summary || r.size > maxEvent
 	for how, again := hook, true; again; how, again = how.Fallback(out.Attempt.Status) {
 		event, err := webhook.Event{}, error(nil)
 		if !how.Summary {
-			event, err = d.Actions.Finished(t.ID, t.Created, c, members)
+			event, err = d.Actions.Finished(t.ID, t.Created, r.group, r.members)
 			how.Summary = len(event.Data) > maxEvent
 		}
 		if how.Summary && err == nil {
-			event, err = d.Actions.Summary(t.ID, t.Created, c)
+			event, err = d.Actions.Summary(t.ID, t.Created, r.group)
 		}
 		if err != nil {
 			out.Attempt.Err = renderError(err)
@@ -172,20 +90,6 @@ func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *Outcome
 		}
 		d.send(ctx, request.Webhook{URL: t.Spec.URL, Secret: t.Spec.Secret}, how, event, out)
 	}
-}
-
-// commonTrace returns the trace that all members belong to, "" if there are several.
-func commonTrace(members []*record.Snapshot) string {
-	common := ""
-	for i := range members {
-		switch its := members[i].State.Spec.Traceparent; {
-		case i == 0:
-			common = its
-		case !tracing.Same(common, its):
-			return ""
-		}
-	}
-	return common
 }
 
 func renderError(err error) *errcode.Error {
@@ -227,12 +131,12 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *Outcome)
 		}
 		return
 	}
-	c, members, err := d.firedGroup(ctx, t)
+	r, err := d.report(ctx, t, math.MaxInt)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
-	event, e := d.Actions.Finished(t.ID, t.Created, c, members)
+	event, e := d.Actions.Finished(t.ID, t.Created, r.group, r.members)
 	if e != nil {
 		out.Attempt.Err = renderError(e)
 		return
@@ -242,39 +146,35 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *Outcome)
 		out.Attempt.Err = record.AsError(e)
 		return
 	}
-	r := d.Actions.Run(ctx, t.Spec.Command, body, t.ID, out.Number)
-	out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = r.Exit, r.HasExit, r.Output, r.Err
+	ran := d.Actions.Run(ctx, t.Spec.Command, body, t.ID, out.Number)
+	out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
 }
 
 // submitAll creates a transfer for each completed member. Their ids are derived from task and
 // member, so that repeated attempts create no duplicates.
 func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *Outcome) {
-	_, members, err := d.finishedGroup(ctx, t)
+	_, ids, err := d.groupOf(ctx, t)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
-	created := 0
-	for i := range members {
-		m := &members[i].State
+	out.Attempt.Err = d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		m := &member.State
 		if m.Phase != transfer.PhaseCompleted {
-			continue
+			return nil
 		}
 		spec, err := task.Expand(*t.Spec.Template, task.VarsOf(m.Spec.ID, record.ShownDestination(&m.Spec), t.CompletionGroup, t.ID))
-		if err == nil {
-			spec.Traceparent = m.Spec.Traceparent
-			if _, _, e := d.Cluster.Create(ctx, spec, true); e != nil {
-				err = record.AsError(e)
-			}
-		}
 		if err != nil {
-			out.Attempt.Err = err
-			break
+			return err
 		}
-		created++
+		spec.Traceparent = m.Spec.Traceparent
+		if _, _, err := d.Cluster.Create(ctx, spec, true); err != nil {
+			return record.AsError(err)
+		}
 		out.Submitted = append(out.Submitted, spec.ID)
-	}
-	out.Attempt.Output = fmt.Sprintf("%d transfers created", created)
+		return nil
+	})
+	out.Attempt.Output = fmt.Sprintf("%d transfers created", len(out.Submitted))
 }
 
 // sendNotice writes a notification to the log, or sends it to the webhook of its channel.

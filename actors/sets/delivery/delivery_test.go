@@ -3,7 +3,6 @@ package delivery
 import (
 	"testing"
 
-	"godwit/actors/record"
 	"godwit/actors/sets/requests"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -13,11 +12,10 @@ import (
 // them, not by what a group knows that has just been taken over.
 func TestCompletionTally(t *testing.T) {
 	c := requests.Completion{Total: 4, Completed: 1, WaitingOn: []string{"b"}}
-	var members []*record.Snapshot
+	r := newReport(&c, "task")
 	for _, phase := range []transfer.Phase{transfer.PhaseCompleted, transfer.PhaseCompleted, transfer.PhaseFailed, transfer.PhaseCanceled, transfer.PhaseRunning} {
-		members = append(members, &record.Snapshot{State: transfer.State{Phase: phase}})
+		r.count(&transfer.State{Phase: phase})
 	}
-	tally(&c, members)
 	if c.Completed != 2 || c.Failed != 1 || c.Canceled != 1 || c.WaitingOn != nil {
 		t.Errorf("%+v", c)
 	}
@@ -26,13 +24,13 @@ func TestCompletionTally(t *testing.T) {
 func TestCommonTrace(t *testing.T) {
 	const one, same, other = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
 		"00-0af7651916cd43dd8448eb211c80319c-00f067aa0ba902b7-01", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
-	for want, cases := range map[string][][]string{one: {{one}, {one, same}}, "": {{}, {""}, {one, other}, {one, ""}, {"", one}}} {
+	for want, cases := range map[string][][]string{one: {{one}, {one, same}}, "": {{}, {""}, {one, other}, {one, ""}, {"", one}, {one, other, one}}} {
 		for _, traces := range cases {
-			members := make([]*record.Snapshot, len(traces))
+			r := newReport(&requests.Completion{}, "task")
 			for i := range traces {
-				members[i] = &record.Snapshot{State: transfer.State{Spec: request.Spec{Traceparent: traces[i]}}}
+				r.count(&transfer.State{Spec: request.Spec{Traceparent: traces[i]}})
 			}
-			if got := commonTrace(members); got != want {
+			if got := r.trace; got != want {
 				t.Errorf("%q: %q", traces, got)
 			}
 		}
