@@ -1,19 +1,22 @@
 package dir
 
 import (
+	"os"
 	"sync"
 
 	"godwit/storage/disk"
 )
 
 // dirSync syncs directories and merges concurrent calls: while one sync of a directory runs, all
-// callers that arrive meanwhile share the next one, which begins after their changes.
+// callers that arrive meanwhile share the next one, which begins after their changes. New files are
+// synced and renamed as part of it (group commit).
 type dirSync struct {
 	mu sync.Mutex
 	// dirs holds the directories with syncs under way, guarded by mu.
 	dirs map[string]*dirQueue
-	// sync is the system call, replaced in tests.
-	sync func(dir string) error
+	// sync and syncFile are the system calls, replaced in tests.
+	sync     func(dir string) error
+	syncFile func(*os.File) error
 }
 
 // dirQueue is one directory's queue, guarded by dirSync.mu.
@@ -27,18 +30,33 @@ type dirQueue struct {
 // syncRound is one sync that several wait for. err is set before done is
 // closed.
 type syncRound struct {
-	done chan struct{}
-	err  error
+	// files is guarded by dirSync.mu until the round begins.
+	files []newFile
+	done  chan struct{}
+	err   error
+}
+
+// newFile is a file that was written under a temporary name.
+type newFile interface {
+	// startWrite begins to write the content to the disk, without waiting.
+	startWrite()
+	// sync waits until the content is durable.
+	sync()
+	// rename gives the file its name, unless sync has failed.
+	rename()
 }
 
 func newDirSync() *dirSync {
-	return &dirSync{dirs: make(map[string]*dirQueue), sync: disk.SyncDir}
+	return &dirSync{dirs: make(map[string]*dirQueue), sync: disk.SyncDir, syncFile: (*os.File).Sync}
 }
 
 // Sync returns when every change of the directory that happened before the
 // call is durable.
-func (s *dirSync) Sync(dir string) error {
-	round, before, joined := s.join(dir)
+func (s *dirSync) Sync(dir string) error { return s.Commit(dir) }
+
+// Commit syncs and renames files, and then syncs their directory. The error is that of the last step.
+func (s *dirSync) Commit(dir string, files ...newFile) error {
+	round, before, joined := s.join(dir, files)
 	if joined {
 		<-round.done
 		return round.err
@@ -47,15 +65,32 @@ func (s *dirSync) Sync(dir string) error {
 		<-before.done
 	}
 	s.begin(dir)
+	syncAndRename(round.files)
 	round.err = s.sync(dir)
 	s.finish(dir, round)
 	close(round.done)
 	return round.err
 }
 
+// syncAndRename takes each step for all files together, so that the system can merge their writes
+// and flush the disk's cache once.
+func syncAndRename(files []newFile) {
+	for _, f := range files {
+		f.startWrite()
+	}
+	var synced sync.WaitGroup
+	for _, f := range files {
+		synced.Go(f.sync)
+	}
+	synced.Wait()
+	for _, f := range files {
+		f.rename()
+	}
+}
+
 // join returns the round to wait for or, if there is none to join, a new one that the caller must
 // run after the one before.
-func (s *dirSync) join(dir string) (round, before *syncRound, joined bool) {
+func (s *dirSync) join(dir string, files []newFile) (round, before *syncRound, joined bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	queue := s.dirs[dir]
@@ -64,10 +99,11 @@ func (s *dirSync) join(dir string) (round, before *syncRound, joined bool) {
 		s.dirs[dir] = queue
 	}
 	if queue.open != nil {
+		queue.open.files = append(queue.open.files, files...)
 		return queue.open, nil, true
 	}
 	before = queue.last
-	round = &syncRound{done: make(chan struct{})}
+	round = &syncRound{files: files, done: make(chan struct{})}
 	queue.open, queue.last = round, round
 	return round, before, false
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"godwit/storage"
@@ -279,8 +278,11 @@ func (c *completion) finish() (storage.ObjectInfo, error) {
 }
 
 // syncFolder makes the object's name durable.
-func (c *completion) syncFolder() error {
-	if err := c.o.syncs.Sync(filepath.Dir(c.up.Name)); err != nil {
+func (c *completion) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
+
+// outcome converts the error of a sync of the folder, after which the object may have its name or not.
+func (c *completion) outcome(err error) error {
+	if err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}
 	}
 	return nil

@@ -28,9 +28,6 @@ func (o *Objects) Put(ctx context.Context, name string, content []byte, opts sto
 	if err := c.put(ctx, content); err != nil {
 		return storage.ObjectInfo{}, err
 	}
-	if err := c.syncFolder(); err != nil {
-		return storage.ObjectInfo{}, err
-	}
 	return c.describe()
 }
 
@@ -43,26 +40,56 @@ func (c *completion) put(ctx context.Context, content []byte) error {
 	case existing != nil && !existing.Mode().IsRegular():
 		return notFile(c.op, c.up.Name)
 	case content == nil || existing != nil && !c.opts.Replace:
-		err = c.checkCompleted(ctx)
-		if err == nil {
-			_ = c.remove(c.up.ID) // a crash may have left both names
-		} else if content != nil && errors.Is(err, storage.ErrNoUpload) {
-			return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
-		}
-		return err
+		return c.confirm(ctx, content != nil)
 	}
-	if err := c.writeWhole(content, c.mode(existing)); err != nil {
+	f := &wholeFile{completion: c}
+	var folderErr error
+	if f.fail(c.writeWhole(content, c.mode(existing))); f.err == nil {
+		folderErr = c.o.syncs.Commit(c.path, f)
+	}
+	if f.err != nil {
 		_ = c.remove(c.up.ID) // the next attempt does it otherwise
-		return disk.Error(c.op, c.up.Name, storage.ErrUnavailable, err)
+		return f.err
 	}
-	if err := c.publish(); err != nil {
-		_ = c.remove(c.up.ID)
-		return err
-	}
-	return nil
+	return c.outcome(folderErr)
 }
 
-// writeWhole writes and syncs the partial file.
+// confirm succeeds if an earlier Put has published the object.
+func (c *completion) confirm(ctx context.Context, hasContent bool) error {
+	err := c.checkCompleted(ctx)
+	if hasContent && errors.Is(err, storage.ErrNoUpload) {
+		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrExists}
+	}
+	if err != nil {
+		return err
+	}
+	_ = c.remove(c.up.ID) // a crash may have left both names
+	return c.syncFolder()
+}
+
+// wholeFile is the [newFile] of a Put; err is why it did not get its name.
+type wholeFile struct {
+	*completion
+	err error
+}
+
+func (f *wholeFile) startWrite() { startWriteback(f.file, 0, f.opts.Size) }
+
+func (f *wholeFile) sync() { f.fail(f.o.syncs.syncFile(f.file)) }
+
+func (f *wholeFile) rename() {
+	if f.err == nil {
+		f.err = f.publish()
+	}
+}
+
+func (f *wholeFile) fail(err error) {
+	if err != nil {
+		f.err = disk.Error(f.op, f.up.Name, storage.ErrUnavailable, err)
+	}
+}
+
+// writeWhole writes the partial file.
 func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	file, err := c.openFile(c.up.ID, create, mode)
@@ -79,8 +106,5 @@ func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
 	if _, err := file.Write(content); err != nil {
 		return err
 	}
-	if err := c.setMetadata(); err != nil {
-		return err
-	}
-	return file.Sync()
+	return c.setMetadata()
 }

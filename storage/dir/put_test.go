@@ -2,9 +2,13 @@ package dir
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/minio/crc64nvme"
 
@@ -57,5 +61,48 @@ func TestConfirmedPutLeavesOneName(t *testing.T) {
 		if entries, err := os.ReadDir(folder); err != nil || len(entries) != 1 {
 			t.Fatalf("in the folder: %v, %v", entries, err)
 		}
+	}
+}
+
+// Files that arrive during a sync share the next one. None has its name before it is synced, and
+// the failure of one does not concern the others.
+func TestPutsShareSyncs(t *testing.T) {
+	folder := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		o, err := OpenObjects(Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		broken, proceed, folderSyncs := errors.New("broken"), make(chan struct{}), 0
+		o.syncs.sync = func(string) error { folderSyncs++; return nil }
+		o.syncs.syncFile = func(f *os.File) error {
+			if <-proceed; filepath.Base(f.Name()) == partialName("bad", "tok") {
+				return broken
+			}
+			return nil
+		}
+		content := []byte("the content")
+		opts := storage.CompleteOptions{Token: "tok", Size: int64(len(content)), CRC64: crc64nvme.Checksum(content)}
+		var puts sync.WaitGroup
+		for _, name := range []string{"a", "b", "bad", "c"} {
+			puts.Go(func() {
+				_, err := o.Put(t.Context(), filepath.Join(folder, name), content, opts)
+				if name == "bad" && (!errors.Is(err, broken) || storage.KindOf(err) != storage.ErrUnavailable) || name != "bad" && err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+			})
+			synctest.Wait()
+			if _, err := os.Stat(filepath.Join(folder, name)); err == nil {
+				t.Errorf("%s has its name before it is synced", name)
+			}
+		}
+		close(proceed)
+		puts.Wait()
+		if folderSyncs != 2 {
+			t.Errorf("the folder was synced %d times, want 2", folderSyncs)
+		}
+	})
+	if names, err := fs.Glob(os.DirFS(folder), "*"); err != nil || !slices.Equal(names, []string{"a", "b", "c"}) {
+		t.Errorf("in the folder: %v, %v", names, err)
 	}
 }

@@ -43,16 +43,10 @@ func reserve(f *os.File, size int64) error {
 	return os.NewSyscallError("fallocate", err)
 }
 
-// minWriteback is the minimum size of a range for startWriteback, in bytes. Smaller files are
-// synced soon anyway.
-const minWriteback = 1 << 20
-
 // startWriteback asks the system to begin writing a range, so that less is left to write when the
 // object is synced. Errors are ignored, because nothing depends on it.
 func startWriteback(f *os.File, offset, size int64) {
-	if size >= minWriteback {
-		_ = unix.SyncFileRange(int(f.Fd()), offset, size, unix.SYNC_FILE_RANGE_WRITE)
-	}
+	_ = unix.SyncFileRange(int(f.Fd()), offset, size, unix.SYNC_FILE_RANGE_WRITE)
 }
 
 // renameNew renames a file within a folder; fs.ErrExist if the new name exists.

@@ -13,6 +13,10 @@ import (
 	"godwit/storage/disk"
 )
 
+// minWriteback is the size in bytes from which a part is written to the disk at once. Smaller files
+// are synced soon anyway.
+const minWriteback = 1 << 20
+
 // partWriter streams one part into the partial file through one buffer. The
 // checksum is taken of each read while its bytes are in the processor's cache,
 // and the file is written in whole buffers.
@@ -137,7 +141,9 @@ func (w *partWriter) Commit(ctx context.Context) (storage.Part, error) {
 	if err := w.o.addEntry(w.p, w.file, w.up.ID, part); err != nil {
 		return storage.Part{}, noUpload(op, w.up, err)
 	}
-	startWriteback(w.file, w.offset, w.length)
+	if w.length >= minWriteback {
+		startWriteback(w.file, w.offset, w.length)
+	}
 	w.part, w.committed = part, true
 	w.release()
 	return part, nil
