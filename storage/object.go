@@ -23,7 +23,7 @@ type Limits struct {
 	// MaxPut is the size in bytes up to which Put costs less than an upload.
 	MaxPut int64
 	// Buffered reports whether a part in flight is held in memory as a whole; otherwise it streams
-	// through a buffer of at most [StreamBuffer] bytes.
+	// through a small buffer, see [StreamBuffer].
 	Buffered bool
 	// Fenced reports whether the store itself refuses a stale owner's completion (S3 multipart:
 	// the recorded ETags must match).
@@ -33,7 +33,7 @@ type Limits struct {
 }
 
 // StreamBuffer is the memory in bytes that a part streamed into a store which
-// is not Buffered holds.
+// is not Buffered needs. It may take more while memory is plentiful.
 const StreamBuffer = 256 << 10
 
 // Upload names one object under construction.

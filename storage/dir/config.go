@@ -7,8 +7,7 @@ type Config struct {
 	// Roots are the folders below which all names must lie, absolute paths that must exist;
 	// symbolic links must not lead out of them. If empty, any path is allowed.
 	Roots []string
-	// Buffers provides a buffer of [storage.StreamBuffer] bytes for each part that is being
-	// written. Default: a pool of 16 MiB.
+	// Buffers provides a buffer for each part that is being written. Default: a pool of 16 MiB.
 	Buffers *storage.BufferPool
 }
 

@@ -17,6 +17,12 @@ import (
 // are synced soon anyway.
 const minWriteback = 1 << 20
 
+// Parts get buffers of largeBuffer bytes until one in largeBufferShare of the budget is in use.
+const (
+	largeBuffer      = 1 << 20
+	largeBufferShare = 32
+)
+
 // partWriter streams one part into the partial file through one buffer. The
 // checksum is taken of each read while its bytes are in the processor's cache,
 // and the file is written in whole buffers.
@@ -65,7 +71,7 @@ func (o *Objects) ContinuePart(ctx context.Context, up storage.Upload, beginning
 		_ = p.Close()
 		return nil, noUpload(op, up, err)
 	}
-	buf, err := o.buffers.Get(ctx, storage.StreamBuffer)
+	buf, err := o.buffers.Get(ctx, o.bufferSize(size))
 	if err != nil {
 		_ = file.Close()
 		_ = p.Close()
@@ -75,6 +81,15 @@ func (o *Objects) ContinuePart(ctx context.Context, up storage.Upload, beginning
 		o: o, p: p, file: file, up: up, buf: buf,
 		number: beginning.Number, offset: beginning.Offset, size: size, length: beginning.Size, crc: beginning.CRC64,
 	}, nil
+}
+
+// bufferSize returns the size of the buffer for a part. A large one saves a third of the CPU time
+// of a fast download; many slow ones would gain nothing for the memory.
+func (o *Objects) bufferSize(partSize int64) int {
+	if partSize >= preferredPart && o.buffers.InUse()+largeBuffer <= o.buffers.Budget()/largeBufferShare {
+		return largeBuffer
+	}
+	return storage.StreamBuffer
 }
 
 // ReadFrom implements [storage.PartWriter].
