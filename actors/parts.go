@@ -68,7 +68,11 @@ func (s *System) listsConfig() lists.Config {
 func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.Config {
 	cfg, alone := &s.cfg, s.cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.nodes, Serves: s.serves}
-	newScope := func() *scope.Scope { return lease.NewScope(self.Incarnation) }
+	newScope := func() *scope.Scope {
+		next := lease.NewScope(self.Incarnation)
+		next.Pool = s.pool
+		return next
+	}
 	return &shard.Config{
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand,
@@ -87,7 +91,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Delivery:   &delivery.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
 			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry,
 		},
-		Claims: claims, Registry: registry, ReadTimeout: cfg.CallTimeout,
+		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/registry"
+	"godwit/actors/scope"
 	"godwit/actors/sets/requests"
 	"godwit/actors/share"
 	"godwit/actors/spool"
@@ -43,6 +44,8 @@ type System struct {
 	*setRequests
 	cfg    Config
 	actors *actor.ActorSystem
+	// pool runs the shards, their actors and their work.
+	pool *scope.Pool
 	// slots is the actor that grants slots, registry the one that runs the shards of this node.
 	slots, registry *actor.PID
 	records         *record.Store
@@ -113,7 +116,7 @@ func (s *System) AwaitLoaded(ctx context.Context) error {
 
 func newSystem(cfg Config) *System {
 	s := &System{failed: make(chan error, 1), ended: make(chan struct{}), endLinks: func() {}, throughput: &throughputMeter{Meter: cfg.Meter}}
-	cfg.Meter = s.throughput
+	cfg.Meter, s.pool = s.throughput, scope.NewPool()
 	s.actors = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(atLeast{slog.LevelWarn, cfg.Logger.Handler()}).With(slog.String("component", "actor"))
 	}))
@@ -212,6 +215,7 @@ func (s *System) shutdown() {
 		}
 		close(s.ended)
 		s.actors.Shutdown()
+		s.pool.Close()
 	})
 }
 

@@ -217,7 +217,7 @@ func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 
 func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited bool) {
 	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
-	go func() {
+	current.Pool.Schedule(func() {
 		defer func() {
 			if cause := recover(); cause != nil {
 				root.Send(self, &crashed{scope: current, cause: cause})
@@ -226,7 +226,7 @@ func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited b
 		if msg := work(current); msg != nil {
 			root.Send(self, &workResult{scope: current, msg: msg, awaited: awaited})
 		}
-	}()
+	})
 }
 
 // Reporter returns a function that passes results from a goroutine to the logic.

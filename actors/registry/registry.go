@@ -275,7 +275,7 @@ func (r *registry) actorOf(ctx actor.Context, n int, run *shardRow) *actor.PID {
 		return run.pid
 	}
 	r.spawned++
-	props := actor.PropsFromProducer(shard.New(r.shardConfig, n), crash.Log(r.cfg.Logger))
+	props := actor.PropsFromProducer(shard.New(r.shardConfig, n), crash.Log(r.cfg.Logger), actor.WithDispatcher(r.shardConfig.Pool))
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("s%03x.%d", n, r.spawned))
 	if err != nil {
 		panic(err) // names are never used twice

@@ -17,6 +17,8 @@ type Scope struct {
 	context.Context
 	// Stop ends the scope. It may be called more than once.
 	Stop context.CancelFunc
+	// Pool runs its work; it may be nil.
+	Pool *Pool
 }
 
 // New begins a scope that ends with its parent at the latest.
@@ -29,11 +31,11 @@ func New(parent context.Context) *Scope {
 // or the scope has ended.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	self, root := ctx.Self(), ctx.ActorSystem().Root
-	go func() {
+	s.Pool.Schedule(func() {
 		if msg := work(s); msg != nil && s.Err() == nil {
 			root.Send(self, msg)
 		}
-	}()
+	})
 }
 
 // SendLater sends an actor a message of its own after a while, if the timer is not

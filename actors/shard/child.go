@@ -33,7 +33,8 @@ func (c *child) is(pid *actor.PID) bool { return c.pid != nil && c.pid.Equal(pid
 func (s *shard) spawn(ctx actor.Context, c *child, name string, produce actor.Producer) {
 	s.spawned++
 	c.sent, c.stopping = 0, false
-	pid, err := ctx.SpawnNamed(actor.PropsFromProducer(produce, crash.Log(s.cfg.Logger)), fmt.Sprintf("%s.%d", name, s.spawned))
+	props := actor.PropsFromProducer(produce, crash.Log(s.cfg.Logger), actor.WithDispatcher(s.cfg.Pool))
+	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("%s.%d", name, s.spawned))
 	if err != nil {
 		s.cfg.Logger.Error("actor not started", slog.String("actor", name), slog.Any("error", err))
 		return

@@ -8,6 +8,7 @@ import (
 	"godwit/actors/job"
 	"godwit/actors/listing"
 	"godwit/actors/ownership"
+	"godwit/actors/scope"
 	"godwit/actors/sets"
 )
 
@@ -21,6 +22,8 @@ type Config struct {
 	Claims *ownership.Claims
 	// Registry is the actor that shards report to.
 	Registry *actor.PID
+	// Pool runs the actors.
+	Pool *scope.Pool
 	// Index has all transfers of the node.
 	Index Index
 	// ReadTimeout is the timeout for reading the record of an unknown transfer.
