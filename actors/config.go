@@ -26,6 +26,9 @@ import (
 // defaultHostConnections is how many connections all nodes together open to one host.
 const defaultHostConnections = 32
 
+// defaultSlots is how many transfers a node runs at a time.
+const defaultSlots = 32
+
 // Config is the configuration of a System. Node, Incarnation, Records, Objects, Source and Sealer
 // are required; the rest has defaults.
 type Config struct {
@@ -135,7 +138,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Meter = nopMeter{}
 	}
 	if c.Slots <= 0 {
-		c.Slots = 32
+		c.Slots = defaultSlots
 	}
 	if c.HostConnections <= 0 {
 		c.HostConnections = defaultHostConnections
@@ -185,4 +188,13 @@ type Meter interface {
 	sets.Meter
 	record.Meter
 	listing.Meter
+}
+
+// maxSyncing returns how many small files may wait for the disk without a slot. None may if the
+// slots were reduced, which is done to limit the load.
+func (c *Config) maxSyncing() int {
+	if c.Slots < defaultSlots {
+		return 0
+	}
+	return 3 * defaultSlots
 }

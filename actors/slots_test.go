@@ -2,12 +2,15 @@ package actors_test
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/endpoint"
+	"godwit/storage"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -98,4 +101,47 @@ func TestUpdateOfAWaiting(t *testing.T) {
 			b.Errorf("%d ran at a time, want 1", most)
 		}
 	})
+}
+
+// Small files that wait for the disk let others start, up to a limit. They keep their slots where
+// these were reduced, and while they are being sent to S3.
+func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
+	for name, c := range map[string]struct {
+		slots, want int
+		limits      storage.Limits
+	}{
+		"files":         {32, 128, fileLimits()},
+		"reduced slots": {4, 4, fileLimits()},
+		"s3":            {32, 32, s3Limits()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 1, func(b *bubble) {
+				const earlier = 100 // they must give back what they had
+				var puts atomic.Int64
+				disk := make(chan struct{})
+				b.objects = actorstest.NewObjects(c.limits)
+				b.hook = func(call storagetest.Call) storagetest.Fault {
+					if call.Op == storagetest.OpPut && puts.Add(1) > earlier {
+						return storagetest.Fault{Until: disk}
+					}
+					return storagetest.Fault{}
+				}
+				b.config = func(cfg *actors.Config) { cfg.Slots = c.slots }
+				sys := b.node()
+				for i := range earlier {
+					b.create(sys, b.spec(fmt.Sprint("earlier", i)), true)
+				}
+				settle(time.Second)
+				ids := b.createMany(sys, 200)
+				settle(time.Second)
+				if n := int(puts.Load()) - earlier; n != c.want {
+					b.Errorf("%d files wait for the disk, want %d", n, c.want)
+				}
+				close(disk)
+				for _, id := range ids {
+					b.completed(sys, id)
+				}
+			})
+		})
+	}
 }

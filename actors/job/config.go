@@ -46,6 +46,9 @@ type Config struct {
 	NewScope func() *scope.Scope
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
+	// Syncing has an element for each small file that is being synced without a slot; its capacity
+	// is their limit.
+	Syncing chan struct{}
 	// Links have the limits that all transfers share.
 	Links *bandwidth.Links
 	// Shortage returns what the node lacks for a transfer, "" for nothing; it may be nil.

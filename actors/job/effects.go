@@ -56,7 +56,9 @@ func (t *job) Execute(ctx actor.Context, e any) {
 	case transfer.Queue:
 		t.queue(ctx, e)
 	case transfer.Release:
-		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		if !t.endSyncing() {
+			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		}
 	case transfer.After:
 		t.Later(ctx, e.Delay, &effectDue{e.Effect})
 	case stopSelf:

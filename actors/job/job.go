@@ -66,6 +66,8 @@ type job struct {
 	copying bool
 	// memory has small content that is not published yet; it may be nil.
 	memory *fetch.Memory
+	// syncing: the slot was released early, and the transfer is counted in Config.Syncing.
+	syncing bool
 
 	rec   *record.Transfer
 	epoch uint64
@@ -213,6 +215,7 @@ func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
 func (t *job) OnStop(ctx actor.Context) {
 	t.run.Stop()
 	t.memory.Drop()
+	t.endSyncing()
 	t.Refuse(ctx, record.OutcomeUnknown(t.ID))
 	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))
 }
@@ -271,6 +274,9 @@ func (t *job) onEvent(ctx actor.Context, msg *eventReported) {
 	}
 	t.reportBusyHost(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
+	if _, stored := msg.event.(transfer.PartStored); stored {
+		t.releaseSlotEarly(ctx)
+	}
 	if msg.cleanup {
 		t.cleanedUp()
 	}

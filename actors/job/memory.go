@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/minio/crc64nvme"
 
+	"godwit/actors/admission"
 	"godwit/actors/fetch"
 	"godwit/actors/places"
 	"godwit/storage"
@@ -39,6 +40,31 @@ func (t *job) receive(ctx actor.Context) {
 		memory.Keep(buf)
 		return ev
 	})
+}
+
+// releaseSlotEarly lets the next transfer start while a small file that has arrived waits for the
+// disk. The more files wait together, the fewer syncs they need.
+func (t *job) releaseSlotEarly(ctx actor.Context) {
+	s := &t.state
+	if t.syncing || s.Phase != transfer.PhaseCompleting || s.Gen.Upload != (transfer.UploadRef{}) || !s.Traits.ReadBack {
+		return
+	}
+	select {
+	case t.cfg.Syncing <- struct{}{}:
+		t.syncing = true
+		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+	default:
+	}
+}
+
+// endSyncing reports whether the slot was released early, and stops counting the transfer.
+func (t *job) endSyncing() bool {
+	if !t.syncing {
+		return false
+	}
+	t.syncing = false
+	<-t.cfg.Syncing
+	return true
 }
 
 // put publishes the content in memory. Without it, only an earlier attempt can have published it.
