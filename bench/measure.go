@@ -19,6 +19,8 @@ type sample struct {
 	cpu time.Duration
 	// rss is the peak of resident memory in bytes, of the largest of them.
 	rss int64
+	// relayed is how many bytes went through the relay.
+	relayed int64
 }
 
 // command is a process to run: program, arguments and what the environment

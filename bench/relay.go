@@ -32,6 +32,8 @@ type relay struct {
 	conns    sync.WaitGroup
 	ctx      context.Context
 	cancel   context.CancelFunc
+	// sent counts the bytes that were put on the way, whether or not anybody read them.
+	sent atomic.Int64
 }
 
 // startRelay listens on loopback.
@@ -117,6 +119,7 @@ func (r *relay) oneWay(dst, src net.Conn) {
 			n, err := src.Read(buf[:min(free, relayChunk)])
 			if n > 0 {
 				sent += int64(n)
+				r.sent.Add(int64(n))
 				packets <- packet{data: bytes.Clone(buf[:n]), due: time.Now().Add(r.rtt / 2)}
 			}
 			if err != nil {

@@ -28,6 +28,8 @@ type row struct {
 	count int
 	// sparse files are all zeros and take no space at the origin.
 	sparse bool
+	// distant rows go through the relay, which counts their bytes.
+	distant bool
 	// onRequest rows run only when -row names them.
 	onRequest bool
 	tools     func() []tool
@@ -56,7 +58,7 @@ func rows() []row {
 			base: func(s *stage) string { return "http://" + s.origin.capped + "/" },
 		},
 		{
-			name: "rtt", title: "One file from a distant origin", size: 256 * mib, tools: fileTools,
+			name: "rtt", title: "One file from a distant origin", size: 256 * mib, distant: true, tools: fileTools,
 			base: func(s *stage) string { return "http://" + s.distant.addr() + "/" },
 		},
 		{name: "one-small", title: "One small file", size: 64 * kib, tools: fileTools, base: plain},
@@ -234,10 +236,12 @@ func (r row) once(ctx context.Context, o options, s *stage, t tool, j job) (samp
 	syscall.Sync()
 	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
+	s.distant.sent.Store(0)
 	took, err := measure(ctx, command{argv: t.command(s.programs, j), env: environment(j), dir: j.out})
 	if err != nil {
 		return sample{}, err
 	}
+	took.relayed = s.distant.sent.Load()
 	switch {
 	case j.target != nil:
 		err = j.target.check(ctx, j.key, j.content)
@@ -262,6 +266,9 @@ func (r row) report(w io.Writer, results []*result) {
 	}
 	if r.isSmall() {
 		t.head[3] = "CPU s"
+	}
+	if r.distant {
+		t.head = append(t.head, "served in vain, %")
 	}
 	slices.SortStableFunc(results, func(a, b *result) int {
 		return int(medianSample(a.samples).wall - medianSample(b.samples).wall)
@@ -294,7 +301,11 @@ func (r row) cells(res *result) []string {
 	if r.isSmall() {
 		wall, cpu = fmt.Sprintf("%.3f", m.wall.Seconds()), fmt.Sprintf("%.3f", m.cpu.Seconds())
 	}
-	return []string{
+	cells := []string{
 		res.tool, wall, fmt.Sprintf("%.0f", rate), cpu, fmt.Sprintf("%.0f", float64(m.rss)/float64(mib)), fmt.Sprint(len(res.samples)),
 	}
+	if r.distant {
+		cells = append(cells, fmt.Sprintf("%.1f", 100*float64(m.relayed-r.bytes())/float64(r.bytes())))
+	}
+	return cells
 }

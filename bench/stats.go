@@ -25,16 +25,15 @@ func median[T cmp.Ordered](values []T, mean func(a, b T) T) T {
 // medianSample takes the median of each quantity by itself.
 func medianSample(samples []sample) sample {
 	var walls, cpus []time.Duration
-	var rss []int64
+	var rss, relayed []int64
 	for _, s := range samples {
 		walls, cpus, rss = append(walls, s.wall), append(cpus, s.cpu), append(rss, s.rss)
+		relayed = append(relayed, s.relayed)
 	}
-	half := func(a, b time.Duration) time.Duration { return a + (b-a)/2 }
-	return sample{
-		wall: median(walls, half), cpu: median(cpus, half),
-		rss: median(rss, func(a, b int64) int64 { return a + (b-a)/2 }),
-	}
+	return sample{wall: median(walls, halfway), cpu: median(cpus, halfway), rss: median(rss, halfway), relayed: median(relayed, halfway)}
 }
+
+func halfway[T ~int64](a, b T) T { return a + (b-a)/2 }
 
 // megabytesPerSecond is a rate in 10^6 bytes a second; 0 for no time.
 func megabytesPerSecond(bytes int64, wall time.Duration) float64 {
