@@ -118,7 +118,7 @@ func (s *shard) notCreated(t *transferRow) {
 
 // maxCachedRecords is how many new records a shard keeps in memory, so that a transfer that runs
 // at once need not read its record.
-const maxCachedRecords = 8
+const maxCachedRecords = 2
 
 func (s *shard) cacheRecord(t *transferRow, created *job.Created) {
 	if s.cachedRecords < maxCachedRecords {
