@@ -116,7 +116,7 @@ func (s *System) AwaitLoaded(ctx context.Context) error {
 
 func newSystem(cfg Config) *System {
 	s := &System{failed: make(chan error, 1), ended: make(chan struct{}), endLinks: func() {}, throughput: &throughputMeter{Meter: cfg.Meter}}
-	cfg.Meter, s.pool = s.throughput, scope.NewPool()
+	cfg.Meter, s.pool = s.throughput, &scope.Pool{}
 	s.actors = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(atLeast{slog.LevelWarn, cfg.Logger.Handler()}).With(slog.String("component", "actor"))
 	}))

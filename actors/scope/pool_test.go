@@ -10,7 +10,7 @@ import (
 // report it.
 func TestPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := NewPool()
+		p := &Pool{}
 		var started atomic.Int32
 		for round := range int32(2) {
 			release := make(chan struct{})
@@ -21,12 +21,12 @@ func TestPool(t *testing.T) {
 				})
 			}
 			synctest.Wait()
-			if n, idle := started.Swap(0), p.idle.Load(); n != 2*maxIdle || idle != 0 {
+			if n, idle := started.Swap(0), len(p.idle); n != 2*maxIdle || idle != 0 {
 				t.Fatalf("round %d: %d started, %d goroutines idle", round, n, idle)
 			}
 			close(release)
 			synctest.Wait()
-			if idle := p.idle.Load(); idle < 1 || idle > maxIdle {
+			if idle := len(p.idle); idle != maxIdle {
 				t.Fatalf("round %d: %d goroutines idle", round, idle)
 			}
 		}
