@@ -18,7 +18,7 @@ func RedactURL(raw string) string {
 		return redacted
 	}
 	if scheme == "file" {
-		return fileScheme + chars.Printable(rest)
+		return chars.Printable(raw)
 	}
 	authority, target := cutAuthority(rest)
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
@@ -32,6 +32,9 @@ func RedactURL(raw string) string {
 	}
 	if i := strings.IndexAny(target, "?#"); i >= 0 {
 		target = target[:i]
+	}
+	if len(authority)+len(target) == len(rest) {
+		return chars.Printable(raw) // no copy in the usual case
 	}
 	return scheme + "://" + chars.Printable(authority+target)
 }
