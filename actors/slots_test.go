@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -144,4 +145,33 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A watch that skips queued transfers delivers all others at once, and the end of each.
+func TestWatchSkipsQueued(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
+		b.config = func(c *actors.Config) { c.Slots = 1 }
+		sys := b.node()
+		for _, id := range []string{"ended", "running", "queued"} {
+			b.create(sys, b.spec(id), true)
+			settle(time.Millisecond)
+		}
+		settle(3 * time.Second)
+		w, began := sys.Watch([]string{"ended", "queued", "running"}), time.Now()
+		defer w.Close()
+		w.SkipQueued()
+		var first, ended []string
+		for snap, err := w.Next(b.Context()); err == nil; snap, err = w.Next(b.Context()) {
+			if time.Since(began) == 0 {
+				first = append(first, snap.State.Spec.ID)
+			}
+			if snap.State.Phase == transfer.PhaseCompleted {
+				ended = append(ended, snap.State.Spec.ID)
+			}
+		}
+		if !slices.Equal(first, []string{"ended", "running"}) || !slices.Equal(ended, []string{"ended", "running", "queued"}) {
+			b.Errorf("at once: %v; ended: %v", first, ended)
+		}
+	})
 }

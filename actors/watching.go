@@ -36,6 +36,9 @@ func (s *System) watching(cfg Config) watch.Config {
 		Get: func(ctx context.Context, id string) (*record.Snapshot, error) {
 			return s.get(ctx, &message.Get{ID: id, Attached: true})
 		},
+		GetUnlessQueued: func(ctx context.Context, id string) (*record.Snapshot, error) {
+			return s.get(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
+		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.piece,
 		Destination: func(spec *request.Spec) (storage.ObjectStore, string) {
 			return cfg.stores().Of(spec, spec.Destination), places.Name(spec.Destination)

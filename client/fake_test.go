@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,12 +30,14 @@ type fakeServer struct {
 	// acknowledge answers updates too.
 	acknowledge func(id string) (*pb.Transfer, error)
 	remove      func(id string) error
-	watch       func(ctx context.Context, ids []string, send func(*pb.Transfer)) error
-	read        func(ctx context.Context, offset int64, send func([]byte)) error
-	spool       func(content []byte) (*pb.SpoolSourceResponse, error)
-	nodes       []*pb.Node
-	drain       func(ctx context.Context, name string) (*pb.Node, error)
-	cordon      func(name string, cordoned bool) (*pb.Node, error)
+	// skips counts the watches that may skip queued transfers.
+	skips  atomic.Int64
+	watch  func(ctx context.Context, ids []string, send func(*pb.Transfer)) error
+	read   func(ctx context.Context, offset int64, send func([]byte)) error
+	spool  func(content []byte) (*pb.SpoolSourceResponse, error)
+	nodes  []*pb.Node
+	drain  func(ctx context.Context, name string) (*pb.Node, error)
+	cordon func(name string, cordoned bool) (*pb.Node, error)
 
 	mu    sync.Mutex
 	calls map[string]int
@@ -104,6 +107,9 @@ func (f *fakeServer) UpdateTransfer(_ context.Context, r *connect.Request[pb.Upd
 
 func (f *fakeServer) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], s *connect.ServerStream[pb.WatchTransfersResponse]) error {
 	f.count("watch")
+	if r.Msg.GetSkipQueued() {
+		f.skips.Add(1)
+	}
 	return f.watch(ctx, r.Msg.GetIds(), func(t *pb.Transfer) { _ = s.Send(&pb.WatchTransfersResponse{Transfer: t}) })
 }
 

@@ -22,7 +22,7 @@ func TestAnswersHaveTheExpectedTypes(t *testing.T) {
 	called := 0
 	for m, method := range c.Methods() {
 		// These return only after certain responses.
-		if strings.HasPrefix(m.Name, "Wait") || m.Name == "Watch" || m.Name == "Content" {
+		if strings.HasPrefix(m.Name, "Wait") || strings.HasPrefix(m.Name, "Watch") || m.Name == "Content" {
 			continue
 		}
 		arguments, ok := zeroArguments(t.Context(), method.Type())

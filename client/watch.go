@@ -15,8 +15,18 @@ import (
 // once, whatever breaks; again only if it went on in between. An error is the
 // last thing it yields.
 func (c *Client) Watch(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
+	return c.watch(ctx, ids, false)
+}
+
+// WatchQueued is [Client.Watch] for transfers that were created as queued a moment ago. It may
+// leave out the first state of those that still are, which saves work for long lists.
+func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
+	return c.watch(ctx, ids, true)
+}
+
+func (c *Client) watch(ctx context.Context, ids []string, skipQueued bool) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
-		w := &watch{all: len(ids) == 0, pending: make(map[string]bool, len(ids)), retry: newReconnect(c)}
+		w := &watch{all: len(ids) == 0, pending: make(map[string]bool, len(ids)), skipQueued: skipQueued, retry: newReconnect(c)}
 		for _, id := range ids {
 			w.pending[id] = true
 		}
@@ -42,6 +52,8 @@ type watch struct {
 	pending map[string]bool
 	ended   finalStates
 	retry   *reconnect
+	// skipQueued is for the first stream.
+	skipQueued bool
 }
 
 // stream watches on one server. More is false when the consumer has stopped. A stream that ends
@@ -49,7 +61,8 @@ type watch struct {
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids)})
+	s, err := w.retry.next().stream(ctx, &pb.WatchTransfersRequest{Ids: w.remaining(ids), SkipQueued: w.skipQueued})
+	w.skipQueued = false
 	if err != nil {
 		return translate(ctx, "watch transfers", "", err), true
 	}

@@ -183,3 +183,24 @@ func TestCurrentAsksForWhatIsNotTerminal(t *testing.T) {
 		t.Errorf("Current: %v, %v", ops, err)
 	}
 }
+
+// After a break nothing is skipped: a transfer that ran may be queued again.
+func TestWatchQueuedSkipsOnlyAtFirst(t *testing.T) {
+	var streams atomic.Int64
+	f := &fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {
+		if streams.Add(1) == 1 {
+			send(transferIn("a", pb.Transfer_RUNNING, 1))
+			return nil
+		}
+		send(transferIn("a", pb.Transfer_COMPLETED, 9))
+		return nil
+	}}
+	for _, err := range connectTo(t, serve(t, f)).WatchQueued(t.Context(), "a") {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if streams.Load() != 2 || f.skips.Load() != 1 {
+		t.Errorf("%d of %d streams may skip", f.skips.Load(), streams.Load())
+	}
+}

@@ -61,6 +61,8 @@ type Command struct {
 type Get struct {
 	ID       string
 	Attached bool
+	// SkipQueued: the result need not have a snapshot if the transfer waits for its first slot.
+	SkipQueued bool
 }
 
 // ForTransfer is a request for one transfer.

@@ -16,6 +16,8 @@ type Config struct {
 	// Get reads a transfer on behalf of a client that follows it, and tells the node that runs it
 	// that there is a client.
 	Get func(ctx context.Context, id string) (*record.Snapshot, error)
+	// GetUnlessQueued is Get, but may return nil for a transfer that waits for its first slot.
+	GetUnlessQueued func(ctx context.Context, id string) (*record.Snapshot, error)
 	// List returns a function that reads all transfers, page by page. The last page is empty.
 	List func() func(ctx context.Context) ([]*record.Snapshot, error)
 	// Destination returns the store and the name of a download's result.

@@ -32,6 +32,8 @@ type Watch struct {
 	reader *reader[*record.Snapshot]
 	// unread are the ids whose current state must be read.
 	unread []string
+	// skipQueued: queued ones among them need not be delivered.
+	skipQueued bool
 	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
 	unfinished map[string]struct{}
 	all        bool
@@ -76,6 +78,10 @@ func (h *Hub) Watch(ids []string) *Watch {
 	return w
 }
 
+// SkipQueued lets the watch leave out the first state of transfers that wait for their first slot.
+// It must be called before Next.
+func (w *Watch) SkipQueued() { w.skipQueued = true }
+
 // Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
 // were delivered.
 func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
@@ -94,13 +100,7 @@ func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
 
 // wait waits for a snapshot, or until transfers must be read again.
 func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, err error) {
-	for len(w.unread) > 0 && w.isPublished(w.unread[0]) {
-		w.unread = w.unread[1:]
-	}
-	if len(w.unread) > 0 {
-		id := w.unread[0]
-		w.unread = w.unread[1:]
-		snap, err := w.hub.cfg.Get(ctx, id)
+	if snap, err := w.nextUnread(ctx); snap != nil || err != nil {
 		return snap, false, err
 	}
 	if w.all {
@@ -131,6 +131,20 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 	}
 }
 
+// nextUnread returns the current state of the next transfer that must be read, nil if there is none.
+func (w *Watch) nextUnread(ctx context.Context) (snap *record.Snapshot, err error) {
+	get := w.hub.cfg.Get
+	if w.skipQueued {
+		get = w.hub.cfg.GetUnlessQueued
+	}
+	for ; len(w.unread) > 0 && snap == nil && err == nil; w.unread = w.unread[1:] {
+		if id := w.unread[0]; !w.isPublished(id) {
+			snap, err = get(ctx, id)
+		}
+	}
+	return snap, err
+}
+
 // isPublished reports whether the current state of a transfer need not be read, because it is
 // about to be delivered. In a cluster that may be an old one. A transfer that runs only while it
 // is followed is read, so that its node knows.
@@ -147,7 +161,7 @@ func (w *Watch) rereadDue() bool {
 
 // readAgain starts to read all watched transfers again, except terminal ones.
 func (w *Watch) readAgain() {
-	w.lastRead = time.Now()
+	w.lastRead, w.skipQueued = time.Now(), false
 	if w.all {
 		w.list, w.next = nil, w.hub.cfg.List()
 		return

@@ -74,6 +74,8 @@ type Sets interface {
 
 // Watch delivers the latest state of transfers as it changes.
 type Watch interface {
+	// SkipQueued allows leaving out the first state of transfers that wait for their first slot.
+	SkipQueued()
 	// Next waits for a change; io.EOF when all transfers named are terminal.
 	Next(ctx context.Context) (*record.Snapshot, error)
 	Close()

@@ -176,6 +176,8 @@ type fakeWatch struct{ f *fakeEngine }
 
 func (fakeWatch) Close() {}
 
+func (fakeWatch) SkipQueued() {}
+
 func (w fakeWatch) Next(ctx context.Context) (*record.Snapshot, error) {
 	select {
 	case snap, ok := <-w.f.changes:

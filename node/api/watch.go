@@ -20,13 +20,17 @@ const maxWatched = 10000
 // WatchTransfers streams transfers as they change, until all that were named
 // are terminal or the node stops.
 func (s *service) WatchTransfers(ctx context.Context, req *connect.Request[pb.WatchTransfersRequest], stream *connect.ServerStream[pb.WatchTransfersResponse]) error {
-	return s.Follow(ctx, req.Msg.GetIds(), stream.Send)
+	return s.follow(ctx, req.Msg, stream.Send)
 }
 
-// Follow implements [rest.Transfers]. It sends nil first: the client learns at once that it is
-// connected.
+// Follow implements [rest.Transfers].
 func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error {
-	ids, e := watched(ids)
+	return s.follow(ctx, &pb.WatchTransfersRequest{Ids: ids}, send)
+}
+
+// follow sends nil first: the client learns at once that it is connected.
+func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(*pb.WatchTransfersResponse) error) error {
+	ids, e := watched(req.GetIds())
 	if e != nil {
 		return e
 	}
@@ -35,6 +39,9 @@ func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchT
 	}
 	watch := s.engine.Watch(ids)
 	defer watch.Close()
+	if req.GetSkipQueued() {
+		watch.SkipQueued()
+	}
 	seen := changes{}
 	for {
 		snap, err := watch.Next(ctx)

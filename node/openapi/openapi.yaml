@@ -2366,6 +2366,9 @@ components:
           items:
             type: string
           description: 'All transfers, without an end, when empty.'
+        skipQueued:
+          type: boolean
+          description: 'The caller has just created the transfers: the first state of those that still wait for their first slot may be left out.'
     WatchTransfersResponse:
       x-go-name: WatchTransfersAnswer
       type: object

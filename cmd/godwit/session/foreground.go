@@ -34,8 +34,13 @@ func Unattended(t *pb.Transfer) bool {
 // WatchAndResume is Watch, and resumes transfers that no command works on, such as those of a
 // process that ran the node and has ended.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
+	return s.Resuming(ctx, s.Watch(ctx, ids...))
+}
+
+// Resuming yields the states of a watch, and resumes transfers as WatchAndResume does.
+func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
-		for t, err := range s.Watch(ctx, ids...) {
+		for t, err := range states {
 			if err == nil && Unattended(t) {
 				if t, err = s.Resume(ctx, t.GetId()); client.CodeOf(err) == "state.conflict" {
 					continue // it was resumed before, and has ended: Watch yields that next

@@ -148,16 +148,21 @@ func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 func (b *batch) follow(ctx context.Context, chunk []*outcome) {
 	byID := map[string]*outcome{}
 	var ids []string
+	watch := b.s.WatchQueued
 	for _, o := range chunk {
 		if o.err == nil && !o.done {
 			byID[o.last.GetId()] = o
 			ids = append(ids, o.last.GetId())
+			// The node of a transfer that runs only while it is followed must hear of the watch.
+			if o.last.GetStatus() != pb.Transfer_QUEUED || o.last.GetWhileAttached() {
+				watch = b.s.Watch
+			}
 		}
 	}
 	if len(ids) == 0 {
 		return
 	}
-	for t, err := range b.s.WatchAndResume(ctx, ids...) {
+	for t, err := range b.s.Resuming(ctx, watch(ctx, ids...)) {
 		if err != nil {
 			for _, o := range byID {
 				if !client.Terminal(o.last.GetStatus()) {

@@ -3765,7 +3765,10 @@ func (x *BulkTransfersResponse) GetRefused() map[string]*Error {
 type WatchTransfersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// All transfers, without an end, when empty.
-	Ids           []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	Ids []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// The caller has just created the transfers: the first state of those that still wait for their
+	// first slot may be left out.
+	SkipQueued    bool `protobuf:"varint,2,opt,name=skip_queued,json=skipQueued,proto3" json:"skip_queued,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3805,6 +3808,13 @@ func (x *WatchTransfersRequest) GetIds() []string {
 		return x.Ids
 	}
 	return nil
+}
+
+func (x *WatchTransfersRequest) GetSkipQueued() bool {
+	if x != nil {
+		return x.SkipQueued
+	}
+	return false
 }
 
 type WatchTransfersResponse struct {
@@ -4814,9 +4824,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\arefused\x18\x04 \x03(\v2-.godwit.v1.BulkTransfersResponse.RefusedEntryR\arefused\x1aL\n" +
 	"\fRefusedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01\")\n" +
+	"\x05value\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05value:\x028\x01\"J\n" +
 	"\x15WatchTransfersRequest\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\tR\x03ids\"\x9c\x01\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x1f\n" +
+	"\vskip_queued\x18\x02 \x01(\bR\n" +
+	"skipQueued\"\x9c\x01\n" +
 	"\x16WatchTransfersResponse\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x123\n" +
 	"\fadded_ranges\x18\x02 \x03(\v2\x10.godwit.v1.RangeR\vaddedRanges\x12\x1c\n" +
