@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync"
@@ -105,8 +106,9 @@ func (r *receiver) outlets() actors.TaskActions {
 		Channel: func(name string) (request.Webhook, bool) {
 			return request.Webhook{URL: "https://channel.example/" + name}, name == "ops"
 		},
-		Run: func(_ context.Context, name string, stdin []byte, _ string, attempt int) actors.CommandResult {
-			return actors.CommandResult{HasExit: true, Output: fmt.Sprintf("%s %d %d", name, attempt, len(stdin))}
+		Run: func(_ context.Context, name string, stdin io.Reader, _ string, attempt int) actors.CommandResult {
+			n, _ := io.Copy(io.Discard, stdin)
+			return actors.CommandResult{HasExit: true, Output: fmt.Sprintf("%s %d %d", name, attempt, n)}
 		},
 	}
 }

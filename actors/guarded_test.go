@@ -94,7 +94,7 @@ func TestGuardedOutlets(t *testing.T) {
 			done++
 			return webhook.Answer{Status: 204}, nil
 		},
-		Run: func(context.Context, string, []byte, string, int) CommandResult {
+		Run: func(context.Context, string, io.Reader, string, int) CommandResult {
 			done++
 			return CommandResult{HasExit: true}
 		},

@@ -1,6 +1,11 @@
 package actors_test
 
 import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -88,6 +93,63 @@ func TestLargeEvent(t *testing.T) {
 			c.Errorf("%d of %d members were sent, %d rendered", len(got.Members), got.Total, rendered.Load())
 		}
 	})
+}
+
+// TestLargeInput: a command gets all members, which are rendered while it reads them. It is ended if
+// one cannot be, and need not read them all.
+func TestLargeInput(t *testing.T) {
+	const members, size = 5, 9 << 20
+	for name, tt := range map[string]struct {
+		read, failAt int64
+		want         string
+	}{
+		"all":          {read: 2 * members * size, want: `"g-000","g-001","g-002","g-003","g-004"]}`},
+		"the first":    {read: size, want: `"data":["g-000`},
+		"with a fault": {read: 2 * members * size, failAt: 5, want: "ended"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 1, 0, func(c *testCluster) {
+				var rendered atomic.Int64
+				c.config = func(cfg *actors.Config) {
+					cfg.TaskActions.Member = func(m *record.Snapshot) ([]byte, error) {
+						if rendered.Add(1) == tt.failAt {
+							return nil, errors.New("broken")
+						}
+						return fmt.Appendf(nil, `"%s%s"`, m.State.Spec.ID, strings.Repeat(" ", size)), nil
+					}
+					cfg.TaskActions.Finished = func(_ string, _ time.Time, _ *actors.Completion, members [][]byte) (webhook.Event, error) {
+						return webhook.Event{Data: fmt.Appendf(nil, "[%s]", bytes.Join(members, []byte(",")))}, nil
+					}
+					cfg.TaskActions.Run = func(ctx context.Context, _ string, stdin io.Reader, _ string, _ int) actors.CommandResult {
+						if n := rendered.Load(); n > 3 {
+							c.Errorf("%d members were rendered before any was read", n)
+						}
+						var input unpadded
+						if _, _ = io.CopyN(&input, stdin, tt.read); ctx.Err() != nil {
+							return actors.CommandResult{Output: "ended"}
+						}
+						return actors.CommandResult{HasExit: true, Output: string(input)}
+					}
+				}
+				c.start("n1")
+				c.fired("g", members, func(s *completion.Spec) { s.Task = &task.Spec{Kind: task.Exec, Command: "index"} })
+				settle(2 * time.Second)
+				got := c.getTask(c.taskOf("g")).History
+				if len(got) != 1 || !strings.HasSuffix(got[0].Output, tt.want) || (got[0].Err != nil) != (tt.failAt > 0) {
+					c.Errorf("%+v", got)
+				}
+			})
+		})
+	}
+}
+
+// unpadded keeps what is written to it, without the spaces.
+type unpadded []byte
+
+func (u *unpadded) Write(p []byte) (int, error) {
+	first, last := bytes.IndexByte(p, ' '), bytes.LastIndexByte(p, ' ')
+	*u = append(append(*u, p[:max(first, 0)]...), p[last+1:]...)
+	return len(p), nil
 }
 
 // TestTaskChanged gives a task another receiver, gives it up, and removes it.

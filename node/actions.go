@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"io"
 	"time"
 
 	"godwit/actors"
@@ -67,7 +68,7 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	}
 }
 
-func (o *taskActions) run(ctx context.Context, name string, stdin []byte, taskID string, attempt int) actors.CommandResult {
+func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) actors.CommandResult {
 	r := o.commands.Run(ctx, command.Request{Name: name, Task: taskID, Attempt: attempt, Input: stdin})
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }

@@ -86,7 +86,7 @@ func noChildren(t *testing.T) {
 
 func run(t *testing.T, r *Runner) Result {
 	t.Helper()
-	return r.Run(t.Context(), Request{Name: "c", Task: "t1", Attempt: 3, Input: []byte(`{"id":"g"}`)})
+	return r.Run(t.Context(), Request{Name: "c", Task: "t1", Attempt: 3, Input: strings.NewReader(`{"id":"g"}`)})
 }
 
 func TestRun(t *testing.T) {
@@ -125,7 +125,7 @@ func TestRunFails(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRunner(t, Config{Argv: []string{script(t, tt.body)}})
-			res := r.Run(t.Context(), Request{Name: "c", Input: make([]byte, 1<<20)})
+			res := r.Run(t.Context(), Request{Name: "c", Input: strings.NewReader(strings.Repeat("x", 1<<20))})
 			code := errcode.Code("")
 			if res.Err != nil {
 				code = res.Err.Code

@@ -1,9 +1,9 @@
 package command
 
 import (
-	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -28,7 +28,7 @@ type Request struct {
 	// Task and Attempt identify the run; Input is its standard input.
 	Task    string
 	Attempt int
-	Input   []byte
+	Input   io.Reader
 }
 
 // Result is how a run ended.
@@ -91,7 +91,7 @@ func (p prepared) command(req Request, out *tail) *exec.Cmd {
 		Path: p.path, Args: p.argv, Dir: "/",
 		Env: append(slices.Clone(p.env),
 			"PATH="+searchPath, "GODWIT_TASK_ID="+req.Task, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt)),
-		Stdin: bytes.NewReader(req.Input), Stdout: out, Stderr: out,
+		Stdin: req.Input, Stdout: out, Stderr: out,
 		SysProcAttr: attributes(),
 	}
 }

@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"godwit/actors/record"
@@ -17,7 +18,7 @@ type Actions struct {
 	// Deliver sends a webhook. *webhook.Client has it.
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
 	// Run runs one of the commands that the node's configuration names.
-	Run func(ctx context.Context, name string, stdin []byte, taskID string, attempt int) CommandResult
+	Run func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult
 	// Channel returns the webhook for the notifications of a channel.
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.
@@ -53,7 +54,7 @@ func (o Actions) Guarded(check func(ctx context.Context, op, name string) error)
 		}
 	}
 	if run != nil {
-		o.Run = func(ctx context.Context, name string, stdin []byte, taskID string, attempt int) CommandResult {
+		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
 			if err := check(ctx, "run", taskID); err != nil {
 				return CommandResult{Err: record.StoreError(err)}
 			}

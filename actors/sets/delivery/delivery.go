@@ -3,10 +3,12 @@
 package delivery
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
-	"math"
+	"math/rand/v2"
 	"time"
 
 	"godwit/actors/record"
@@ -19,7 +21,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// maxEvent is the largest event that is sent to a webhook with all members, in bytes.
+// maxEvent is the largest event that is kept in memory, in bytes. A webhook gets a larger one without
+// its members, a command as a stream.
 const maxEvent = 16 << 20
 
 // Deliverer makes attempts of tasks. It is safe for concurrent use.
@@ -131,12 +134,17 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *Outcome)
 		}
 		return
 	}
-	r, err := d.report(ctx, t, math.MaxInt)
+	r, err := d.report(ctx, t, maxEvent)
 	if err != nil {
 		out.Attempt.Err = err
 		return
 	}
-	event, e := d.Actions.Finished(t.ID, t.Created, r.group, r.members)
+	// A number that nothing else in the event has marks where the members go.
+	members, marker := r.members, fmt.Append(nil, rand.Uint64()|1<<63)
+	if r.size > maxEvent {
+		members = [][]byte{marker}
+	}
+	event, e := d.Actions.Finished(t.ID, t.Created, r.group, members)
 	if e != nil {
 		out.Attempt.Err = renderError(e)
 		return
@@ -146,8 +154,20 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *Outcome)
 		out.Attempt.Err = record.AsError(e)
 		return
 	}
-	ran := d.Actions.Run(ctx, t.Spec.Command, body, t.ID, out.Number)
-	out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
+	run := func(ctx context.Context, stdin io.Reader) {
+		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
+		out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
+	}
+	head, tail, streamed := bytes.Cut(body, marker)
+	if !streamed {
+		run(ctx, bytes.NewReader(body))
+		return
+	}
+	if err := d.streamMembers(ctx, r.ids, func(ctx context.Context, members io.Reader) {
+		run(ctx, io.MultiReader(bytes.NewReader(head), members, bytes.NewReader(tail)))
+	}); err != nil {
+		out.Attempt.Err = err
+	}
 }
 
 // submitAll creates a transfer for each completed member. Their ids are derived from task and

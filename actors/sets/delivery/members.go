@@ -2,6 +2,7 @@ package delivery
 
 import (
 	"context"
+	"io"
 	"slices"
 	"time"
 
@@ -29,6 +30,7 @@ const (
 // report is what a task tells of its group.
 type report struct {
 	group *requests.Completion
+	ids   []string
 	// members are rendered; there are none if their size in bytes is above the limit.
 	members [][]byte
 	size    int
@@ -69,6 +71,7 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 		return nil, err
 	}
 	r := newReport(c, t.ID)
+	r.ids = ids
 	return r, d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 		r.count(&member.State)
 		if r.size > limit {
@@ -84,6 +87,40 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 		}
 		return nil
 	})
+}
+
+// streamMembers calls use with the rendered members, separated by commas, which are read as use
+// takes them. If one cannot be read, the context of use ends, and the reason is returned.
+func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(context.Context, io.Reader)) *errcode.Error {
+	using, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r, w := io.Pipe()
+	failed, unwanted := make(chan *errcode.Error, 1), errcode.Errorf(errcode.Internal, "the rest was not read")
+	go func() {
+		var separator []byte
+		err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+			rendered, err := d.Actions.Member(member)
+			if err != nil {
+				return renderError(err)
+			}
+			if _, err := w.Write(append(separator, rendered...)); err != nil {
+				return unwanted
+			}
+			separator = []byte{','}
+			return nil
+		})
+		if err == nil || err == unwanted { //nolint:errorlint // this very value
+			failed <- nil
+			_ = w.Close()
+			return
+		}
+		failed <- err
+		cancel()
+		_ = w.CloseWithError(err)
+	}()
+	use(using, r)
+	_ = r.Close()
+	return <-failed
 }
 
 // groupOf returns the group of a task and the ids of its members.
