@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -92,35 +93,32 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 // streamMembers calls use with the rendered members, separated by commas, which are read as use
 // takes them. If one cannot be read, the context of use ends, and the reason is returned.
 func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(context.Context, io.Reader)) *errcode.Error {
-	using, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r, w := io.Pipe()
-	failed, unwanted := make(chan *errcode.Error, 1), errcode.Errorf(errcode.Internal, "the rest was not read")
+	defer r.Close()
+	var failure atomic.Pointer[errcode.Error]
 	go func() {
+		defer w.Close()
 		var separator []byte
-		err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
+		if err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 			rendered, err := d.Actions.Member(member)
+			if err == nil {
+				_, err = w.Write(append(separator, rendered...)) // fails only after use has returned
+			}
 			if err != nil {
 				return renderError(err)
 			}
-			if _, err := w.Write(append(separator, rendered...)); err != nil {
-				return unwanted
-			}
 			separator = []byte{','}
 			return nil
-		})
-		if err == nil || err == unwanted { //nolint:errorlint // this very value
-			failed <- nil
-			_ = w.Close()
-			return
+		}); err != nil {
+			failure.Store(err)
+			cancel()
+			w.CloseWithError(err)
 		}
-		failed <- err
-		cancel()
-		_ = w.CloseWithError(err)
 	}()
-	use(using, r)
-	_ = r.Close()
-	return <-failed
+	use(ctx, r)
+	return failure.Load()
 }
 
 // groupOf returns the group of a task and the ids of its members.
