@@ -31,15 +31,23 @@ func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 			_ = t.apply(ctx, transfer.Woken{})
 		}
 	case *admission.Granted:
-		t.connections = msg.Connections
-		t.run.Share(msg.Connections, nil)
-		if t.state.Phase != transfer.PhaseQueued || !t.mustWait(ctx) {
-			_ = t.apply(ctx, transfer.Granted{})
-		}
+		t.onGranted(ctx, msg)
 	case *admission.ConnectionsChanged:
 		t.onShare(ctx, msg)
 	case *TurnRevoked:
 		t.onTurnRevoked(ctx)
+	}
+}
+
+func (t *job) onGranted(ctx actor.Context, msg *admission.Granted) {
+	if t.syncing { // the shard does not know that it needs no slot any more
+		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		return
+	}
+	t.connections = msg.Connections
+	t.run.Share(msg.Connections, nil)
+	if t.state.Phase != transfer.PhaseQueued || !t.mustWait(ctx) {
+		_ = t.apply(ctx, transfer.Granted{})
 	}
 }
 
