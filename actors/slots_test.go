@@ -157,8 +157,9 @@ func TestWatchSkipsQueued(t *testing.T) {
 			b.create(sys, b.spec(id), true)
 			settle(time.Millisecond)
 		}
+		b.create(sys, b.spec("attached", func(s *request.Spec) { s.WhileAttached = true }), true)
 		settle(3 * time.Second)
-		w, began := sys.Watch([]string{"ended", "queued", "running"}), time.Now()
+		w, began := sys.Watch([]string{"attached", "ended", "queued", "running"}), time.Now()
 		defer w.Close()
 		w.SkipQueued()
 		var first, ended []string
@@ -170,8 +171,38 @@ func TestWatchSkipsQueued(t *testing.T) {
 				ended = append(ended, snap.State.Spec.ID)
 			}
 		}
-		if !slices.Equal(first, []string{"ended", "running"}) || !slices.Equal(ended, []string{"ended", "running", "queued"}) {
+		if !slices.Equal(first, []string{"attached", "ended", "running"}) || !slices.Equal(ended, []string{"ended", "running", "queued", "attached"}) {
 			b.Errorf("at once: %v; ended: %v", first, ended)
+		}
+	})
+}
+
+// A small file that waits for the disk has no slot, and its shard asks for one when the transfer joins
+// a completion group. It must not be published a second time.
+func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
+	inCluster(t, 1, 0, func(c *testCluster) {
+		var puts atomic.Int64
+		disk := make(chan struct{})
+		c.withReceiver()
+		c.hook = func(call storagetest.Call) storagetest.Fault {
+			if call.Op == storagetest.OpPut && puts.Add(1) == 1 {
+				return storagetest.Fault{Until: disk}
+			}
+			return storagetest.Fault{}
+		}
+		c.start("n1")
+		c.completion("g")
+		c.create(c.any(0), c.spec("a"), true)
+		settle(time.Second)
+		if _, err := c.any(0).Command(c.Context(), "a", transfer.Update{CompletionGroup: new("g")}, ""); err != nil {
+			c.Fatal(err)
+		}
+		settle(time.Second)
+		close(disk)
+		settle(time.Second)
+		c.want(c.any(0), "a", transfer.PhaseCompleted)
+		if n := puts.Load(); n != 1 {
+			c.Errorf("published %d times", n)
 		}
 	})
 }

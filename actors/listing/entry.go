@@ -55,6 +55,8 @@ type common struct {
 	attention errcode.Code
 	// labels are as [request.LabelText] writes them.
 	labels string
+	// untouched: it has made no request, and does not depend on being followed.
+	untouched bool
 }
 
 // EntryOf returns the entry for a transfer.
@@ -64,6 +66,7 @@ func EntryOf(s *transfer.State) Entry {
 		common: unique.Make(common{
 			Kind: Kind{s.Phase.Status(), s.Spec.Direction}, priority: s.Spec.Priority, host: places.Host(s.Spec.RemoteURL()),
 			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
+			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
 		created: nanoseconds(s.Created), finished: nanoseconds(s.Finished), size: s.Size(),
 		Destination: DestinationKey(&s.Spec), urls: searchable(&s.Spec), NotBefore: s.NotBefore, WakeAt: s.WakeAt(),
@@ -128,6 +131,11 @@ func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 
 // Runs reports whether a transfer has a slot and uses it.
 func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
+
+// JustQueued reports whether a transfer waits for its first slot, and needs no follower for that.
+func (e *Entry) JustQueued() bool {
+	return e.Phase() == transfer.PhaseQueued && e.common.Value().untouched
+}
 
 // Member returns the transfer as a member of its groups.
 func (e *Entry) Member() message.Member {

@@ -4,7 +4,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/admission"
-	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
@@ -24,12 +23,6 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 	case e.NeedsCleanup:
 		s.activate(ctx, t, nil)
 	}
-}
-
-// isUntouched reports whether a transfer waits for its first slot, here and without an actor.
-func (t *transferRow) isUntouched() bool {
-	e := t.entry
-	return t.pid == nil && t.otherOwner == nil && e.Phase() == transfer.PhaseQueued && !e.Started && e.NotBefore.IsZero()
 }
 
 // whyQueued returns why a queued transfer may not request a slot yet, "" if it may.

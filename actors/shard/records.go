@@ -167,7 +167,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		ctx.Send(sender, &message.Result{Snapshot: unusable(t)})
 	case msg.Attached && t.entry.AwaitsClient && t.otherOwner == nil && !t.restarting:
 		s.deliver(ctx, t, msg, sender)
-	case msg.SkipQueued && t.isUntouched():
+	case msg.SkipQueued && t.pid == nil && t.otherOwner == nil && t.entry.JustQueued():
 		ctx.Send(sender, &message.Result{})
 	case t.created != nil:
 		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: t.whyQueued()})

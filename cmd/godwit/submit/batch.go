@@ -153,8 +153,7 @@ func (b *batch) follow(ctx context.Context, chunk []*outcome) {
 		if o.err == nil && !o.done {
 			byID[o.last.GetId()] = o
 			ids = append(ids, o.last.GetId())
-			// The node of a transfer that runs only while it is followed must hear of the watch.
-			if o.last.GetStatus() != pb.Transfer_QUEUED || o.last.GetWhileAttached() {
+			if o.last.GetStatus() != pb.Transfer_QUEUED {
 				watch = b.s.Watch
 			}
 		}
