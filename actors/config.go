@@ -26,8 +26,12 @@ import (
 // defaultHostConnections is how many connections all nodes together open to one host.
 const defaultHostConnections = 32
 
-// defaultSlots is how many transfers a node runs at a time.
-const defaultSlots = 32
+// defaultSlots is how many transfers a node runs at a time, syncingFiles how many small files may wait
+// for the disk besides.
+const (
+	defaultSlots = 32
+	syncingFiles = 96
+)
 
 // Config is the configuration of a System. Node, Incarnation, Records, Objects, Source and Sealer
 // are required; the rest has defaults.
@@ -196,5 +200,5 @@ func (c *Config) maxSyncing() int {
 	if c.Slots < defaultSlots {
 		return 0
 	}
-	return 3 * defaultSlots
+	return syncingFiles
 }

@@ -54,6 +54,7 @@ var limits = map[string]string{
 	"bytes in parts that are not stored yet":                   "actors/fetch.inFlight",
 	"readers for whom is read ahead (`--random-access`)":       "actors/fetch.maxReaders",
 	"transfers of a node that copy at a time":                  "actors/share.maxBuffers",
+	"small files that wait for the disk without a slot":        "actors.syncingFiles",
 	"part that is copied":                                      "actors/share.maxPart",
 	"silence after the last byte (`--first-byte-timeout`)":     "endpoint/network.defaultHeaderTimeout",
 	"response body that is kept":                               "endpoint/upload.MaxAnswer",
