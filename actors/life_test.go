@@ -1,9 +1,12 @@
 package actors_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"godwit/actors"
+	"godwit/storage/storagetest"
 	"godwit/transfer"
 )
 
@@ -24,4 +27,34 @@ func TestLife(t *testing.T) {
 			b.Errorf("left behind: %v", left)
 		}
 	})
+}
+
+// TestUnattendedWhilePublishing: a transfer whose command has ended while its result was being
+// published is shown as paused like any other, so that a command that follows it resumes it.
+func TestUnattendedWhilePublishing(t *testing.T) {
+	for _, parts := range []int{1, 3} { // from memory, and from an upload
+		inBubble(t, parts, func(b *bubble) {
+			b.config = func(c *actors.Config) { c.OnDemand = true }
+			b.hook = func(call storagetest.Call) storagetest.Fault {
+				if call.Op == storagetest.OpPut || call.Op == storagetest.OpComplete {
+					return storagetest.Fault{Delay: time.Hour}
+				}
+				return storagetest.Fault{}
+			}
+			sys := b.node()
+			b.create(sys, b.spec("a"), true)
+			settle(time.Second)
+			b.want(sys, "a", transfer.PhaseCompleting)
+			sys.Abandon()
+			b.hook = nil
+			sys = b.node()
+			if s := b.get(sys, "a").State; s.Phase != transfer.PhasePaused || !slices.Contains(s.Pauses, transfer.PauseSystemPolicy) {
+				b.Fatalf("it is %s %v", s.Phase, s.Pauses)
+			}
+			if _, err := sys.Command(b.Context(), "a", transfer.Resume{}, ""); err != nil {
+				b.Fatal(err)
+			}
+			b.completed(sys, "a")
+		})
+	}
 }

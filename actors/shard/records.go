@@ -220,6 +220,9 @@ func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.R
 	switch phase := snap.State.Phase; {
 	case s.cfg.OnDemand && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
 		// Show the state that it will have when a command needs it; until then nothing is written.
+		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
+			snap.State.Phase = transfer.PhaseRunning
+		}
 		_, _ = snap.State.Apply(transfer.Recovered{Hold: true}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 	case phase == transfer.PhaseRunning || phase == transfer.PhaseVerifying:
 		snap.State.Phase = transfer.PhaseQueued
