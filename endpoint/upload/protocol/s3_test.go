@@ -227,9 +227,10 @@ func TestPartsShareAHost(t *testing.T) {
 			have, _ := s.Run(func(remote.SessionPart) {})
 			ended <- len(have)
 		}()
+		time.Sleep(time.Second / 2) // parts begin and end at whole seconds
 		for i, step := range []struct{ room, want int64 }{{2, 2}, {6, 6}, {1, 1}} {
 			room.Store(step.room)
-			time.Sleep(1500 * time.Millisecond)
+			time.Sleep(time.Second)
 			most.Store(0)
 			time.Sleep(time.Second)
 			if got := most.Load(); got != step.want || connected.Load() != got {
