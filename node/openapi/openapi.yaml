@@ -1735,6 +1735,12 @@ components:
         noShare:
           type: boolean
           description: 'Fetches everything from the source, although another transfer fetches the same URL.'
+        warnings:
+          type: array
+          items:
+            $ref: '#/components/schemas/Error'
+          readOnly: true
+          description: 'Output only: doubts about the result that do not fail the transfer, such as source.web_page.'
     Network:
       type: object
       description: 'How the far side is reached.'
@@ -3240,6 +3246,11 @@ components:
           items:
             type: string
           description: 'Destinations of older versions, the newest first.'
+        warnings:
+          type: array
+          items:
+            $ref: '#/components/schemas/Error'
+          description: 'The warnings of the download of the newest version.'
     CreateWarmSetRequest:
       type: object
       additionalProperties: false

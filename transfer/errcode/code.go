@@ -131,6 +131,7 @@ const (
 
 	SourceChanged Code = "source.changed"
 	OtherCopy     Code = "source.other_copy"
+	WebPage       Code = "source.web_page"
 	Mismatch      Code = "checksum.mismatch"
 	SizeExceeded  Code = "size.exceeded"
 	SizeShort     Code = "size.short"

@@ -590,7 +590,10 @@ type Transfer struct {
 	WhileAttached bool `protobuf:"varint,53,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	// Fetches everything from the source, although another transfer fetches the same
 	// URL; see docs/downloads.md.
-	NoShare       bool `protobuf:"varint,54,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
+	NoShare bool `protobuf:"varint,54,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
+	// Output only: doubts about the result that do not fail the transfer, such as
+	// source.web_page.
+	Warnings      []*Error `protobuf:"bytes,55,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1001,6 +1004,13 @@ func (x *Transfer) GetNoShare() bool {
 		return x.NoShare
 	}
 	return false
+}
+
+func (x *Transfer) GetWarnings() []*Error {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // Network says how the server is reached.
@@ -4446,7 +4456,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd8\x16\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x86\x17\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4513,7 +4523,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x184 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12%\n" +
 	"\x0ewhile_attached\x185 \x01(\bR\rwhileAttached\x12\x19\n" +
-	"\bno_share\x186 \x01(\bR\anoShare\x1a9\n" +
+	"\bno_share\x186 \x01(\bR\anoShare\x12,\n" +
+	"\bwarnings\x187 \x03(\v2\x10.godwit.v1.ErrorR\bwarnings\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -5009,96 +5020,97 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	20, // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
 	21, // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
 	65, // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	66, // 32: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11, // 33: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13, // 34: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	65, // 35: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	65, // 36: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12, // 37: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	21, // 38: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20, // 39: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	65, // 40: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	65, // 41: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	26, // 42: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	21, // 43: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,  // 44: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	66, // 45: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	66, // 46: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23, // 47: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	21, // 48: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	8,  // 49: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,  // 50: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	31, // 51: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,  // 52: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	26, // 53: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,  // 54: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	61, // 55: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,  // 56: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	8,  // 57: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	62, // 58: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	63, // 59: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	21, // 60: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,  // 61: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,  // 62: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	21, // 63: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,  // 64: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	65, // 65: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,  // 66: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	33, // 67: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	64, // 68: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,  // 69: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	23, // 70: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	66, // 71: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	65, // 72: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,  // 73: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	25, // 74: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,  // 75: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	26, // 76: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	28, // 77: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	29, // 78: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	32, // 79: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	33, // 80: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	35, // 81: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	37, // 82: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	38, // 83: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	39, // 84: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	40, // 85: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	41, // 86: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	42, // 87: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	43, // 88: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	46, // 89: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	44, // 90: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	48, // 91: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	50, // 92: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	52, // 93: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	54, // 94: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	56, // 95: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	58, // 96: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,  // 97: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	30, // 98: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,  // 99: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	34, // 100: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	36, // 101: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,  // 102: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,  // 103: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,  // 104: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,  // 105: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,  // 106: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,  // 107: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,  // 108: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	47, // 109: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	45, // 110: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	49, // 111: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	51, // 112: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	53, // 113: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	55, // 114: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	57, // 115: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	59, // 116: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	97, // [97:117] is the sub-list for method output_type
-	77, // [77:97] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	26, // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	66, // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11, // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13, // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	65, // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	65, // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12, // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	21, // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20, // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	65, // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	65, // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	26, // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	21, // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,  // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	66, // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	66, // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23, // 48: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	21, // 49: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	8,  // 50: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,  // 51: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	31, // 52: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,  // 53: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	26, // 54: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,  // 55: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	61, // 56: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,  // 57: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	8,  // 58: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	62, // 59: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	63, // 60: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	21, // 61: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,  // 62: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,  // 63: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	21, // 64: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,  // 65: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	65, // 66: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,  // 67: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	33, // 68: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	64, // 69: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,  // 70: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	23, // 71: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	66, // 72: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	65, // 73: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,  // 74: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	25, // 75: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,  // 76: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	26, // 77: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	28, // 78: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	29, // 79: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	32, // 80: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	33, // 81: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	35, // 82: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	37, // 83: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	38, // 84: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	39, // 85: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	40, // 86: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	41, // 87: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	42, // 88: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	43, // 89: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	46, // 90: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	44, // 91: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	48, // 92: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	50, // 93: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	52, // 94: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	54, // 95: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	56, // 96: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	58, // 97: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,  // 98: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	30, // 99: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,  // 100: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	34, // 101: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	36, // 102: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,  // 103: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,  // 104: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,  // 105: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,  // 106: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,  // 107: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,  // 108: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,  // 109: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	47, // 110: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	45, // 111: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	49, // 112: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	51, // 113: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	53, // 114: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	55, // 115: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	57, // 116: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	59, // 117: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	98, // [98:118] is the sub-list for method output_type
+	78, // [78:98] is the sub-list for method input_type
+	78, // [78:78] is the sub-list for extension type_name
+	78, // [78:78] is the sub-list for extension extendee
+	0,  // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

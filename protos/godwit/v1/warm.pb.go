@@ -309,7 +309,9 @@ type WarmItem struct {
 	Size        int64                  `protobuf:"varint,6,opt,name=size,proto3" json:"size,omitempty"`
 	Time        *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
 	// Destinations of older versions, the newest first.
-	Older         []string `protobuf:"bytes,8,rep,name=older,proto3" json:"older,omitempty"`
+	Older []string `protobuf:"bytes,8,rep,name=older,proto3" json:"older,omitempty"`
+	// The warnings of the download of the newest version.
+	Warnings      []*Error `protobuf:"bytes,9,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +398,13 @@ func (x *WarmItem) GetTime() *timestamppb.Timestamp {
 func (x *WarmItem) GetOlder() []string {
 	if x != nil {
 		return x.Older
+	}
+	return nil
+}
+
+func (x *WarmItem) GetWarnings() []*Error {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -756,7 +765,7 @@ const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\x05items\x18\x13 \x03(\v2\x13.godwit.v1.WarmItemR\x05items\x1a9\n" +
 	"\vCountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xe8\x02\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x96\x03\n" +
 	"\bWarmItem\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x125\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x1b.godwit.v1.WarmItem.OutcomeR\aoutcome\x12&\n" +
@@ -765,7 +774,8 @@ const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\vdestination\x18\x05 \x01(\tR\vdestination\x12\x12\n" +
 	"\x04size\x18\x06 \x01(\x03R\x04size\x12.\n" +
 	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
-	"\x05older\x18\b \x03(\tR\x05older\"S\n" +
+	"\x05older\x18\b \x03(\tR\x05older\x12,\n" +
+	"\bwarnings\x18\t \x03(\v2\x10.godwit.v1.ErrorR\bwarnings\"S\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\a\n" +
 	"\x03NEW\x10\x01\x12\r\n" +
@@ -845,23 +855,24 @@ var file_godwit_v1_warm_proto_depIdxs = []int32{
 	0,  // 10: godwit.v1.WarmItem.outcome:type_name -> godwit.v1.WarmItem.Outcome
 	15, // 11: godwit.v1.WarmItem.error:type_name -> godwit.v1.Error
 	14, // 12: godwit.v1.WarmItem.time:type_name -> google.protobuf.Timestamp
-	1,  // 13: godwit.v1.CreateWarmSetRequest.warm_set:type_name -> godwit.v1.WarmSet
-	1,  // 14: godwit.v1.ListWarmSetsResponse.warm_sets:type_name -> godwit.v1.WarmSet
-	3,  // 15: godwit.v1.WarmService.CreateWarmSet:input_type -> godwit.v1.CreateWarmSetRequest
-	4,  // 16: godwit.v1.WarmService.GetWarmSet:input_type -> godwit.v1.GetWarmSetRequest
-	5,  // 17: godwit.v1.WarmService.ListWarmSets:input_type -> godwit.v1.ListWarmSetsRequest
-	7,  // 18: godwit.v1.WarmService.RunWarmSet:input_type -> godwit.v1.RunWarmSetRequest
-	8,  // 19: godwit.v1.WarmService.DeleteWarmSet:input_type -> godwit.v1.DeleteWarmSetRequest
-	1,  // 20: godwit.v1.WarmService.CreateWarmSet:output_type -> godwit.v1.WarmSet
-	1,  // 21: godwit.v1.WarmService.GetWarmSet:output_type -> godwit.v1.WarmSet
-	6,  // 22: godwit.v1.WarmService.ListWarmSets:output_type -> godwit.v1.ListWarmSetsResponse
-	1,  // 23: godwit.v1.WarmService.RunWarmSet:output_type -> godwit.v1.WarmSet
-	9,  // 24: godwit.v1.WarmService.DeleteWarmSet:output_type -> godwit.v1.DeleteWarmSetResponse
-	20, // [20:25] is the sub-list for method output_type
-	15, // [15:20] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	15, // 13: godwit.v1.WarmItem.warnings:type_name -> godwit.v1.Error
+	1,  // 14: godwit.v1.CreateWarmSetRequest.warm_set:type_name -> godwit.v1.WarmSet
+	1,  // 15: godwit.v1.ListWarmSetsResponse.warm_sets:type_name -> godwit.v1.WarmSet
+	3,  // 16: godwit.v1.WarmService.CreateWarmSet:input_type -> godwit.v1.CreateWarmSetRequest
+	4,  // 17: godwit.v1.WarmService.GetWarmSet:input_type -> godwit.v1.GetWarmSetRequest
+	5,  // 18: godwit.v1.WarmService.ListWarmSets:input_type -> godwit.v1.ListWarmSetsRequest
+	7,  // 19: godwit.v1.WarmService.RunWarmSet:input_type -> godwit.v1.RunWarmSetRequest
+	8,  // 20: godwit.v1.WarmService.DeleteWarmSet:input_type -> godwit.v1.DeleteWarmSetRequest
+	1,  // 21: godwit.v1.WarmService.CreateWarmSet:output_type -> godwit.v1.WarmSet
+	1,  // 22: godwit.v1.WarmService.GetWarmSet:output_type -> godwit.v1.WarmSet
+	6,  // 23: godwit.v1.WarmService.ListWarmSets:output_type -> godwit.v1.ListWarmSetsResponse
+	1,  // 24: godwit.v1.WarmService.RunWarmSet:output_type -> godwit.v1.WarmSet
+	9,  // 25: godwit.v1.WarmService.DeleteWarmSet:output_type -> godwit.v1.DeleteWarmSetResponse
+	21, // [21:26] is the sub-list for method output_type
+	16, // [16:21] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_warm_proto_init() }

@@ -1188,6 +1188,8 @@ type Spec struct {
 	// Runs only while a client follows it.
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
+	// The location of the previous version, if that is not the destination.
+	Previous      string `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1444,6 +1446,13 @@ func (x *Spec) GetNoShare() bool {
 		return x.NoShare
 	}
 	return false
+}
+
+func (x *Spec) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
 }
 
 // Pin is what stored content must be, to be what it was.
@@ -2387,7 +2396,11 @@ type Generation struct {
 	// ALGORITHM:HEX, the digest of the whole content that came with it.
 	ServerChecksum string `protobuf:"bytes,18,opt,name=server_checksum,json=serverChecksum,proto3" json:"server_checksum,omitempty"`
 	// Some bytes were taken from another transfer.
-	Copied        bool `protobuf:"varint,19,opt,name=copied,proto3" json:"copied,omitempty"`
+	Copied bool `protobuf:"varint,19,opt,name=copied,proto3" json:"copied,omitempty"`
+	// The entity tag of the published result in its store.
+	Stored string `protobuf:"bytes,21,opt,name=stored,proto3" json:"stored,omitempty"`
+	// Set if the content is a web page where another kind of file is expected.
+	Warning       *Error `protobuf:"bytes,22,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2553,6 +2566,20 @@ func (x *Generation) GetCopied() bool {
 		return x.Copied
 	}
 	return false
+}
+
+func (x *Generation) GetStored() string {
+	if x != nil {
+		return x.Stored
+	}
+	return ""
+}
+
+func (x *Generation) GetWarning() *Error {
+	if x != nil {
+		return x.Warning
+	}
+	return nil
 }
 
 type Upload struct {
@@ -4172,14 +4199,21 @@ func (x *WarmItem) GetChecksum() string {
 }
 
 type WarmVersion struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Destination   string                 `protobuf:"bytes,1,opt,name=destination,proto3" json:"destination,omitempty"`
-	Etag          string                 `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
-	LastModified  string                 `protobuf:"bytes,3,opt,name=last_modified,json=lastModified,proto3" json:"last_modified,omitempty"`
-	Size          int64                  `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
-	Checksum      string                 `protobuf:"bytes,5,opt,name=checksum,proto3" json:"checksum,omitempty"`
-	Stored        string                 `protobuf:"bytes,6,opt,name=stored,proto3" json:"stored,omitempty"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Destination  string                 `protobuf:"bytes,1,opt,name=destination,proto3" json:"destination,omitempty"`
+	Etag         string                 `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
+	LastModified string                 `protobuf:"bytes,3,opt,name=last_modified,json=lastModified,proto3" json:"last_modified,omitempty"`
+	Size         int64                  `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
+	Checksum     string                 `protobuf:"bytes,5,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	Stored       string                 `protobuf:"bytes,6,opt,name=stored,proto3" json:"stored,omitempty"`
+	Time         *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	// The rest of the validator, as in Generation.
+	Date     *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=date,proto3" json:"date,omitempty"`
+	Encoding string                 `protobuf:"bytes,9,opt,name=encoding,proto3" json:"encoding,omitempty"`
+	Resource string                 `protobuf:"bytes,10,opt,name=resource,proto3" json:"resource,omitempty"`
+	// The CRC-64/NVME of the content; absent when unknown.
+	Crc64         *uint64 `protobuf:"fixed64,11,opt,name=crc64,proto3,oneof" json:"crc64,omitempty"`
+	Warning       *Error  `protobuf:"bytes,12,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4259,6 +4293,41 @@ func (x *WarmVersion) GetStored() string {
 func (x *WarmVersion) GetTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Time
+	}
+	return nil
+}
+
+func (x *WarmVersion) GetDate() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Date
+	}
+	return nil
+}
+
+func (x *WarmVersion) GetEncoding() string {
+	if x != nil {
+		return x.Encoding
+	}
+	return ""
+}
+
+func (x *WarmVersion) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *WarmVersion) GetCrc64() uint64 {
+	if x != nil && x.Crc64 != nil {
+		return *x.Crc64
+	}
+	return 0
+}
+
+func (x *WarmVersion) GetWarning() *Error {
+	if x != nil {
+		return x.Warning
 	}
 	return nil
 }
@@ -4386,7 +4455,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xb6\t\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xd2\t\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -4425,7 +4494,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"start_time\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
 	"\vtraceparent\x18\x1e \x01(\tR\vtraceparent\x12%\n" +
 	"\x0ewhile_attached\x18\x1f \x01(\bR\rwhileAttached\x12\x19\n" +
-	"\bno_share\x18  \x01(\bR\anoShare\x1a9\n" +
+	"\bno_share\x18  \x01(\bR\anoShare\x12\x1a\n" +
+	"\bprevious\x18( \x01(\tR\bprevious\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -4522,7 +4592,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05crc64\x18\x05 \x01(\x06R\x05crc64\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xee\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xb9\x05\n" +
 	"\n" +
 	"Generation\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x12\n" +
@@ -4544,7 +4614,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bencoding\x18\x10 \x01(\tR\bencoding\x12\x14\n" +
 	"\x05mixed\x18\x11 \x01(\bR\x05mixed\x12'\n" +
 	"\x0fserver_checksum\x18\x12 \x01(\tR\x0eserverChecksum\x12\x16\n" +
-	"\x06copied\x18\x13 \x01(\bR\x06copiedB\a\n" +
+	"\x06copied\x18\x13 \x01(\bR\x06copied\x12\x16\n" +
+	"\x06stored\x18\x15 \x01(\tR\x06stored\x121\n" +
+	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarningB\a\n" +
 	"\x05_size\",\n" +
 	"\x06Upload\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
@@ -4712,7 +4784,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1a\n" +
 	"\btransfer\x18\x05 \x01(\tR\btransfer\x129\n" +
 	"\bversions\x18\x06 \x03(\v2\x1d.godwit.record.v1.WarmVersionR\bversions\x12\x1a\n" +
-	"\bchecksum\x18\a \x01(\tR\bchecksum\"\xe0\x01\n" +
+	"\bchecksum\x18\a \x01(\tR\bchecksum\"\xa0\x03\n" +
 	"\vWarmVersion\x12 \n" +
 	"\vdestination\x18\x01 \x01(\tR\vdestination\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12#\n" +
@@ -4720,7 +4792,14 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04size\x18\x04 \x01(\x03R\x04size\x12\x1a\n" +
 	"\bchecksum\x18\x05 \x01(\tR\bchecksum\x12\x16\n" +
 	"\x06stored\x18\x06 \x01(\tR\x06stored\x12.\n" +
-	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04timeB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12.\n" +
+	"\x04date\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x04date\x12\x1a\n" +
+	"\bencoding\x18\t \x01(\tR\bencoding\x12\x1a\n" +
+	"\bresource\x18\n" +
+	" \x01(\tR\bresource\x12\x19\n" +
+	"\x05crc64\x18\v \x01(\x06H\x00R\x05crc64\x88\x01\x01\x121\n" +
+	"\awarning\x18\f \x01(\v2\x17.godwit.record.v1.ErrorR\awarningB\b\n" +
+	"\x06_crc64B)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_record_proto_rawDescOnce sync.Once
@@ -4825,57 +4904,60 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	20, // 42: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
 	21, // 43: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
 	21, // 44: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	18, // 45: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	40, // 46: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	40, // 47: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	37, // 48: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	11, // 49: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	40, // 50: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	40, // 51: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	40, // 52: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	23, // 53: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	9,  // 54: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	12, // 55: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	40, // 56: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	18, // 57: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	27, // 58: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	40, // 59: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	40, // 60: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	40, // 61: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	23, // 62: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	40, // 63: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	40, // 64: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	40, // 65: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	40, // 66: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	23, // 67: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	38, // 68: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	39, // 69: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	40, // 70: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	40, // 71: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	30, // 72: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	31, // 73: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	40, // 74: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	40, // 75: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	40, // 76: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	9,  // 77: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	12, // 78: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	24, // 79: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	25, // 80: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	40, // 81: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	40, // 82: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	40, // 83: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	40, // 84: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	40, // 85: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	34, // 86: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	23, // 87: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	23, // 88: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	35, // 89: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	40, // 90: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	23, // 45: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	18, // 46: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	40, // 47: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	40, // 48: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	37, // 49: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	11, // 50: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	40, // 51: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	40, // 52: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	40, // 53: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	23, // 54: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	9,  // 55: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	12, // 56: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	40, // 57: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	18, // 58: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	27, // 59: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	40, // 60: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	40, // 61: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	40, // 62: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	23, // 63: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	40, // 64: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	40, // 65: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	40, // 66: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	40, // 67: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	23, // 68: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	38, // 69: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	39, // 70: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	40, // 71: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	40, // 72: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	30, // 73: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	31, // 74: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	40, // 75: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	40, // 76: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	40, // 77: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	9,  // 78: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	12, // 79: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	24, // 80: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	25, // 81: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	40, // 82: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	40, // 83: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	40, // 84: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	40, // 85: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	40, // 86: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	34, // 87: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	23, // 88: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	23, // 89: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	35, // 90: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	40, // 91: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	40, // 92: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	23, // 93: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -4887,6 +4969,7 @@ func file_godwit_record_v1_record_proto_init() {
 	file_godwit_record_v1_record_proto_msgTypes[9].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[19].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[27].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
