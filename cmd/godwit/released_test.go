@@ -55,6 +55,9 @@ func TestReleasedState(t *testing.T) {
 			r.unpack(archive)
 			r.finishCommands()
 			r.finishService()
+			if _, err := os.Stat(r.path(format2Config)); err == nil {
+				r.finishFormat2()
+			}
 			r.server.mu.Lock()
 			defer r.server.mu.Unlock()
 			if form := string(r.server.uploads["form"]); !strings.Contains(form, releasedText) {
@@ -84,7 +87,7 @@ func (r *released) finishCommands() {
 // finishService runs the node again that was killed.
 func (r *released) finishService() {
 	ctx := r.Context()
-	c, stop := r.serve()
+	c, stop := r.serve("--data-dir", "serve")
 	defer stop(syscall.SIGTERM)
 
 	for id, want := range map[string]pb.Transfer_Status{
@@ -157,6 +160,7 @@ func TestWriteReleasedState(t *testing.T) {
 	}
 	r.writeCommands()
 	r.writeService()
+	r.writeFormat2()
 	r.pack("testdata/released/new.tar.gz")
 }
 
@@ -204,7 +208,7 @@ func (r *released) writeService() {
 	if err := os.Chtimes(r.path("files/source"), time.Unix(1_700_000_000, 0), time.Unix(1_700_000_000, 0)); err != nil {
 		r.Fatal(err)
 	}
-	c, stop := r.serve()
+	c, stop := r.serve("--data-dir", "serve")
 	hook := &pb.Webhook{Url: "http://" + releasedAddr + "/hook", Secret: releasedSecret}
 	for _, id := range []string{"ended", "open"} {
 		if _, err := c.CreateCompletionGroup(ctx, &pb.CompletionGroup{Id: id, Webhook: hook}); err != nil {
@@ -347,10 +351,12 @@ func (r *released) must(args ...string) {
 	}
 }
 
-// serve runs the node of the state.
-func (r *released) serve() (*client.Client, func(os.Signal)) {
-	cmd := r.command("serve", "--name", "n1", "--data-dir", "serve", "--file-root", "/proc/self/cwd/files", "--egress-allow", "127.0.0.0/8",
-		"--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0")
+// serve runs a node of the state.
+func (r *released) serve(flags ...string) (*client.Client, func(os.Signal)) {
+	cmd := r.command(append([]string{
+		"serve", "--name", "n1", "--file-root", "/proc/self/cwd/files", "--egress-allow", "127.0.0.0/8",
+		"--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0",
+	}, flags...)...)
 	var log bytes.Buffer
 	cmd.Stderr = &log
 	out, err := cmd.StdoutPipe()

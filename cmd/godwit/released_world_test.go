@@ -46,8 +46,8 @@ func releasedFile(name string) []byte {
 // releasedServer serves the files below /files/, takes uploads by tus and receives
 // webhooks.
 type releasedServer struct {
-	// half stops each upload and each file half-way, except those called whole and done, and omits
-	// those called missing.
+	// half stops each upload and each file half-way, except those called whole, done and warm,
+	// and omits those called missing.
 	half bool
 
 	mu     sync.Mutex // guards what follows
@@ -103,7 +103,7 @@ func (f *releasedServer) file(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("ETag", strconv.Quote(name))
 	content := &halfReader{Reader: bytes.NewReader(releasedFile(name)), f: f, name: name}
-	if f.half && name != "whole" && name != "done" {
+	if f.half && name != "whole" && name != "done" && name != "warm" {
 		content.gone = r.Context()
 	}
 	http.ServeContent(w, r, "", time.Unix(1_700_000_000, 0), content)

@@ -8,6 +8,7 @@ import (
 	"go/types"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,20 +24,22 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestReleasedSurface checks that commands, flags, exit codes, the API and the exports of package
-// client that a released version had still exist. A release adds new ones to the list.
+// TestReleasedSurface checks that commands, flags, exit codes, the API, metrics and the exports of
+// package client that a released version had still exist. A release adds new ones to the list.
 // Defaults stay too, but for those of newDefaults.
 func TestReleasedSurface(t *testing.T) {
 	const list = "testdata/released/surface.txt"
 	now := surface(t)
-	if os.Getenv("WRITE_RELEASED_SURFACE") != "" {
-		if err := os.WriteFile(list, []byte(strings.Join(now, "\n")+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
 	text, err := os.ReadFile(list)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if os.Getenv("WRITE_RELEASED_SURFACE") != "" {
+		all := append(strings.Split(strings.TrimSpace(string(text)), "\n"), now...)
+		slices.Sort(all)
+		if err := os.WriteFile(list, []byte(strings.Join(slices.Compact(all), "\n")+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for was := range strings.Lines(string(text)) {
 		if was = newDefaults.Replace(strings.TrimSpace(was)); !slices.Contains(now, was) {
@@ -70,8 +73,29 @@ func surface(t *testing.T) []string {
 		return true
 	})
 	lines = append(lines, clientSurface(t)...)
+	lines = append(lines, matchesIn(t, "route", "../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
+	// A test of package metrics compares the manual with the registry.
+	lines = append(lines, matchesIn(t, "metric", "../../docs/*.md", "(?m)^\\| `(godwit_\\w+)")...)
 	slices.Sort(lines)
 	return slices.Compact(lines)
+}
+
+// matchesIn returns a line for the first group of each match of an expression in some files.
+func matchesIn(t *testing.T, kind, glob, expression string) (lines []string) {
+	names, err := filepath.Glob(glob)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(expression).FindAllStringSubmatch(string(text), -1) {
+			lines = append(lines, kind+" "+match[1])
+		}
+	}
+	return lines
 }
 
 func commandSurface(cmd *cobra.Command) []string {
