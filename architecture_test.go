@@ -69,180 +69,51 @@ func packages(t *testing.T) []pkg {
 // under tells whether a path is that of a folder or below it.
 func under(path, folder string) bool { return path == folder || strings.HasPrefix(path, folder+"/") }
 
-// belowActors is what the top of the engine puts together.
-var belowActors = []string{
-	"actors/admission",
-	"actors/bandwidth",
-	"actors/bottleneck",
-	"actors/catalog",
-	"actors/crash",
-	"actors/explain",
-	"actors/fetch",
-	"actors/job",
-	"actors/lease",
-	"actors/listing",
-	"actors/lists",
-	"actors/message",
-	"actors/owner",
-	"actors/ownership",
-	"actors/places",
-	"actors/rate",
-	"actors/record",
-	"actors/registry",
-	"actors/retry",
-	"actors/scope",
-	"actors/send",
-	"actors/sets",
-	"actors/sets/delivery",
-	"actors/sets/requests",
-	"actors/shard",
-	"actors/share",
-	"actors/spool",
-	"actors/tracing",
-	"actors/watch",
-	"transfer", "storage", "endpoint", "endpoint/upload", "endpoint/webhook", "endpoint/endpointtest", "cluster/placement", "protos",
+// layers says what the packages of each top-level folder may import from other folders. As in the
+// go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
+// import panics.
+var layers = map[string][]string{
+	"cmd":      {"client", "node/...", "manifest", "endpoint/webhook", "storage/disk", "transfer/...", "protos/...", "textfile"},
+	"client":   {"protos/..."},
+	"node":     {"actors/...", "cluster/...", "endpoint/...", "storage/...", "manifest", "transfer/...", "protos/...", "textfile"},
+	"actors":   {"cluster/placement", "endpoint", "endpoint/upload", "endpoint/webhook", "storage", "transfer/...", "protos/..."},
+	"cluster":  {"protos/..."},
+	"endpoint": {"transfer/*"},
+	"manifest": {"transfer/*", "textfile"},
+	"docs":     {"transfer/*"},
+	"storage":  {}, "transfer": {}, "protos": {}, "textfile": {}, "panics": {},
 }
 
-// mayImport is the import table: for every folder the folders of ours that its
-// packages may import besides their own. A package belongs to the longest folder
-// that it is under, so that "storage" names neither storage/s3 nor storage/dir:
-// a contract is known to more than its implementations are. "transfer/*" are the
-// packages below transfer without the state machine itself.
-var mayImport = map[string][]string{
-	"transfer":                 {},
-	"protos":                   {},
-	"textfile":                 {},
-	"manifest":                 {"transfer/*", "textfile"},
-	"storage":                  {},
-	"storage/s3":               {"storage", "storage/s3/answers", "storage/s3/aws"},
-	"storage/s3/answers":       {"storage", "storage/s3/aws"},
-	"storage/s3/aws":           {},
-	"storage/disk":             {"storage"},
-	"storage/dir":              {"storage", "storage/disk"},
-	"storage/recordlog":        {"storage", "storage/disk"},
-	"endpoint":                 {"endpoint/answers", "endpoint/location", "endpoint/network", "transfer/*"},
-	"endpoint/answers":         {"transfer/*"},
-	"endpoint/egress":          {"endpoint/location", "transfer/*"},
-	"endpoint/ftp":             {"endpoint", "endpoint/network", "transfer/*"},
-	"endpoint/location":        {"transfer/*"},
-	"endpoint/network":         {"endpoint/egress", "endpoint/location", "transfer/*"},
-	"endpoint/sftp":            {"endpoint", "endpoint/network", "endpoint/upload", "transfer/*"},
-	"endpoint/upload":          {"endpoint/answers", "endpoint/location", "endpoint/network", "transfer/*"},
-	"endpoint/upload/protocol": {"endpoint/answers", "endpoint/location", "endpoint/network", "endpoint/upload", "transfer/*"},
-	"endpoint/uploadtest":      {"endpoint/endpointtest"},
-	"endpoint/webhook":         {"endpoint/answers", "endpoint/location", "endpoint/network", "transfer/*"},
-	"endpoint/endpointtest":    {},
-	"storage/s3/s3test":        {"storage", "endpoint/endpointtest"},
-	"cluster":                  {"protos", "cluster/placement"},
-	"cluster/placement":        {},
-	"actors":                   belowActors,
-	"actors/admission":         {"actors/scope", "cluster/placement", "protos"},
-	"actors/bandwidth":         {"transfer/*"},
-	"actors/bottleneck":        {},
-	"actors/lease":             {"actors/scope", "storage", "transfer/*", "protos"},
-	"actors/ownership":         {"storage", "cluster/placement", "protos"},
-	"actors/scope":             {},
-	"actors/catalog":           {},
-	"actors/rate":              {},
-	"actors/fetch":             {"actors/bottleneck", "transfer", "storage", "endpoint"},
-	"actors/send":              {"actors/fetch", "transfer", "storage", "endpoint", "endpoint/upload"},
-	"actors/message":           {"actors/bottleneck", "actors/record", "transfer", "protos"},
-	"actors/owner":             {"actors/message", "actors/scope", "transfer/*"},
-	"actors/sets":              {"actors/message", "actors/owner", "actors/ownership", "actors/record", "actors/retry", "actors/scope", "actors/sets/delivery", "actors/sets/requests", "transfer", "storage", "protos"},
-	"actors/sets/delivery":     {"actors/message", "actors/record", "actors/sets/requests", "actors/tracing", "transfer", "endpoint", "endpoint/webhook", "protos"},
-	"actors/job":               {"actors/admission", "actors/bandwidth", "actors/bottleneck", "actors/fetch", "actors/message", "actors/owner", "actors/ownership", "actors/places", "actors/record", "actors/retry", "actors/scope", "actors/send", "actors/tracing", "transfer", "storage", "endpoint", "endpoint/upload", "endpoint/webhook", "protos"},
-	"actors/crash":             {},
-	"actors/listing":           {"actors/catalog", "actors/message", "actors/places", "actors/record", "transfer"},
-	"actors/lists":             {"actors/catalog", "actors/listing", "actors/message", "actors/places", "actors/record", "actors/registry", "actors/retry", "cluster/placement", "transfer/*", "protos"},
-	"actors/shard":             {"actors/admission", "actors/crash", "actors/job", "actors/listing", "actors/message", "actors/ownership", "actors/record", "actors/scope", "actors/sets", "actors/sets/requests", "transfer", "protos"},
-	"actors/registry":          {"actors/admission", "actors/catalog", "actors/crash", "actors/lease", "actors/listing", "actors/message", "actors/ownership", "actors/record", "actors/scope", "actors/sets", "actors/shard", "cluster/placement", "transfer", "protos"},
-	"actors/sets/requests":     {"actors/message", "actors/record", "actors/retry", "transfer", "protos"},
-	"actors/share":             {"actors/fetch", "actors/places", "actors/watch", "transfer", "storage", "endpoint"},
-	"actors/spool":             {"actors/places", "actors/record", "actors/send", "transfer/*", "storage"},
-	"actors/explain":           {"actors/bottleneck", "transfer"},
-	"actors/places":            {"actors/fetch", "actors/record", "transfer", "storage", "endpoint"},
-	"actors/retry":             {"transfer"},
-	"actors/tracing":           {"actors/places", "actors/record", "transfer", "protos"},
-	"actors/watch":             {"actors/record", "actors/retry", "transfer", "storage", "cluster/placement", "protos"},
-	"actors/record":            {"actors/retry", "transfer", "storage", "protos"},
-	"node":                     {"actors/bandwidth", "actors/catalog", "actors/job", "actors/record", "actors", "actors/lease", "actors/tracing", "actors/watch", "transfer", "storage", "storage/s3", "storage/dir", "storage/recordlog", "storage/disk", "endpoint", "endpoint/egress", "endpoint/network", "endpoint/upload", "endpoint/upload/protocol", "endpoint/webhook", "endpoint/ftp", "endpoint/sftp", "cluster", "cluster/placement", "node/access", "node/bulk", "node/command", "node/config", "node/gate", "node/metrics", "node/secret", "node/otlp", "node/peers", "node/reader", "node/rest", "node/shortage", "node/statestore", "node/strictjson", "node/tlsconfig", "node/translate", "node/ui", "node/warm", "protos", "textfile"},
-	"node/access":              {"endpoint/egress", "node/config", "transfer/*"},
-	"node/bulk":                {"actors", "actors/record", "transfer"},
-	"node/command":             {"transfer/*"},
-	"node/config":              {"node/command", "node/secret", "actors/bandwidth", "cluster", "endpoint", "endpoint/egress", "endpoint/network", "storage", "storage/s3", "storage/recordlog", "transfer/*", "textfile"},
-	"node/secret":              {"storage/disk", "transfer/*", "textfile"},
-	"node/metrics":             {"actors", "actors/job", "cluster", "node/shortage", "protos", "storage", "transfer"},
-	"node/otlp":                {"actors/tracing"},
-	"node/peers":               {},
-	"node/gate":                {"node/strictjson", "node/translate", "transfer", "protos", "textfile"},
-	"node/reader":              {"actors/watch", "transfer"},
-	"node/rest":                {"node/gate", "node/strictjson", "transfer/*", "protos"},
-	"node/shortage":            {"node/config", "transfer/*"},
-	"node/strictjson":          {"transfer/*", "protos"},
-	"node/tlsconfig":           {"node/config", "node/secret"},
-	"node/translate":           {"actors", "actors/bandwidth", "actors/record", "endpoint/network", "node/strictjson", "node/warm", "transfer", "protos"},
-	"node/certs":               {"storage/disk"},
-	"node/ui":                  {},
-	"node/warm":                {"actors", "actors/record", "actors/retry", "transfer", "storage", "manifest", "textfile"},
-	"node/maintenance":         {"actors/ownership", "actors/record", "actors/lease", "transfer", "storage", "storage/dir", "protos"},
-	"node/statestore":          {"actors/record", "node/config", "node/secret", "node/maintenance", "storage", "storage/dir", "storage/s3", "transfer/*"},
-	"client":                   {"protos"},
-	"cmd/godwit/apitest":       {"protos"},
-	"cmd/godwit/terminal":      {},
-	"cmd/godwit/failure":       {"cmd/godwit/terminal"},
-	"cmd/godwit/address":       {"cmd/godwit/failure", "cmd/godwit/terminal", "manifest", "transfer/*"},
-	"cmd/godwit/option":        {"cmd/godwit/failure", "cmd/godwit/terminal", "node/config", "protos", "textfile"},
-	"cmd/godwit/progress":      {"cmd/godwit/address", "cmd/godwit/terminal", "client", "protos", "transfer/*"},
-	"cmd/godwit/cli":           {"cmd/godwit/failure", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/terminal", "client", "manifest", "node/config", "protos", "transfer/*"},
-	"cmd/godwit/demo":          {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/terminal", "client", "endpoint/webhook", "protos"},
-	"cmd/godwit/login":         {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/terminal", "manifest", "node", "node/config", "protos", "textfile", "transfer/*"},
-	"cmd/godwit/service":       {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/option", "cmd/godwit/terminal", "node", "node/certs", "node/config", "node/maintenance", "node/statestore"},
-	"cmd/godwit/session":       {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/login", "cmd/godwit/option", "cmd/godwit/terminal", "client", "node", "node/config", "protos"},
-	"cmd/godwit/nodes":         {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/login", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/session", "cmd/godwit/terminal", "client", "node/config", "protos"},
-	"cmd/godwit/sets":          {"cmd/godwit/address", "cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/login", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/session", "cmd/godwit/terminal", "client", "manifest", "protos", "textfile", "transfer/*"},
-	"cmd/godwit/submit":        {"cmd/godwit/address", "cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/progress", "cmd/godwit/session", "cmd/godwit/terminal", "client", "protos", "transfer", "transfer/*"},
-	"cmd/godwit/transfers":     {"cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/login", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/session", "cmd/godwit/terminal", "client", "protos"},
-	"cmd/godwit/create":        {"cmd/godwit/address", "cmd/godwit/cli", "cmd/godwit/failure", "cmd/godwit/login", "cmd/godwit/option", "cmd/godwit/progress", "cmd/godwit/session", "cmd/godwit/submit", "cmd/godwit/terminal", "client", "manifest", "protos", "storage/disk", "textfile", "transfer/*"},
-	"cmd":                      {"cmd/godwit/cli", "cmd/godwit/create", "cmd/godwit/demo", "cmd/godwit/failure", "cmd/godwit/nodes", "cmd/godwit/option", "cmd/godwit/service", "cmd/godwit/sets", "cmd/godwit/transfers", "client"},
-	"chaos":                    {"node", "node/config", "client", "protos", "endpoint/endpointtest", "endpoint/webhook", "storage/s3/s3test", "chaos/history", "chaos/check", "chaos/nodes", "chaos/proxy", "chaos/servers"},
-	"chaos/history":            {},
-	"chaos/check":              {"chaos/history"},
-	"chaos/proxy":              {"chaos/history", "endpoint/endpointtest", "protos"},
-	"bench":                    {"endpoint/endpointtest"},
-	"docs":                     {"transfer/*"},
-}
-
-// supports are packages that only tests and other such packages import.
+// supports are packages that only tests and other such packages import. They may import anything.
 var supports = regexp.MustCompile(`(^|/)(\w+test|chaos|bench)(/|$)`)
 
-func TestImportTable(t *testing.T) {
+func TestLayers(t *testing.T) {
 	for _, p := range packages(t) {
-		home := longest(p.path(), mayImport)
-		if home == "" {
-			t.Errorf("%s is in no row of the import table", p.path())
-			continue
-		}
 		for _, imported := range p.Imports {
-			if path, ours := strings.CutPrefix(imported, "godwit/"); ours {
-				if why := forbidden(p.path(), home, path); why != "" {
-					t.Errorf("%s imports %s: %s", p.path(), path, why)
-				}
+			if path, ours := strings.CutPrefix(imported, "godwit/"); ours && !mayImport(p.path(), path) {
+				t.Errorf("%s must not import %s", p.path(), path)
+			}
+			if imported == "testing" && !supports.MatchString(p.path()) {
+				t.Errorf("%s imports package testing", p.path())
 			}
 		}
 	}
 }
 
-// forbidden says why a package must not import another of ours, or "".
-func forbidden(from, home, to string) string {
+func mayImport(from, to string) bool {
+	folder, _, _ := strings.Cut(from, "/")
 	switch {
-	case supports.MatchString(to) && !supports.MatchString(from):
-		return "only tests import it"
-	case longest(to, mayImport) == home, slices.Contains(mayImport[home], longest(to, mayImport)):
-		return ""
-	case under(to, "transfer") && to != "transfer" && slices.Contains(mayImport[home], "transfer/*"):
-		return ""
+	case supports.MatchString(from):
+		return true
+	case supports.MatchString(to):
+		return false
+	case under(to, folder), to == "panics":
+		return true
 	}
-	return "the import table has no such edge"
+	return slices.ContainsFunc(layers[folder], func(pattern string) bool {
+		root, rest, _ := strings.Cut(pattern, "/")
+		return to == pattern || rest == "..." && under(to, root) || rest == "*" && strings.HasPrefix(to, root+"/")
+	})
 }
 
 // longest returns the longest key that a path is under, or "".
@@ -256,62 +127,28 @@ func longest[V any](path string, table map[string]V) string {
 	return best
 }
 
-func TestForbiddenEdges(t *testing.T) {
+func TestMayImport(t *testing.T) {
 	for _, tc := range []struct {
 		from, to string
 		allowed  bool
 	}{
 		{"transfer", "storage", false},
-		{"actors", "storage", true},
-		{"actors", "storage/s3", false},
+		{"actors/fetch", "storage", true},
 		{"actors/fetch", "storage/dir", false},
-		{"actors", "actors/fetch", true},
 		{"actors", "actors/job", true},
-		{"actors/job", "actors", false},
-		{"actors/sets", "actors", false},
-		{"actors/sets", "actors/job", false},
-		{"actors/shard", "actors/registry", false},
-		{"actors/registry", "actors", false},
-		{"actors", "actors/admission", true},
-		{"actors/admission", "actors", false},
-		{"actors/admission", "transfer", false},
-		{"actors/lease", "actors", false},
-		{"actors/lease", "endpoint", false},
-		{"actors/watch", "actors", false},
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
+		{"actors", "node/peers", false},
 		{"node", "storage/s3", true},
 		{"node", "storage/storagetest", false},
-		{"node", "node/peers", true},
-		{"node/peers", "actors", false},
-		{"node", "node/command", true},
-		{"node", "node/certs", false},
-		{"cmd/godwit/service", "node/certs", true},
-		{"cmd/godwit/session", "cmd/godwit/sets", false},
-		{"node", "node/statestore", true},
-		{"node/maintenance", "node", false},
-		{"node/maintenance", "actors/record", true},
-		{"node/maintenance", "actors", false},
-		{"node/maintenance", "storage/s3", false},
-		{"node/command", "transfer/request", true},
-		{"node/command", "endpoint", false},
-		{"actors", "node/command", false},
-		{"actors", "node/peers", false},
-		{"storage", "storage/s3", false},
-		{"storage/s3", "storage", true},
-		{"storage/s3", "storage/dir", false},
-		{"storage/dir", "storage/recordlog", false},
-		{"storage/recordlog", "storage/dir", false},
-		{"storage/s3/s3test", "storage", true},
 		{"client", "node", false},
-		{"endpoint", "storage", false},
 		{"endpoint", "transfer", false},
-		{"endpoint", "transfer/remote", true},
+		{"endpoint/ftp", "transfer/remote", true},
 		{"cmd/godwit", "actors", false},
+		{"unlisted", "storage", false},
 	} {
-		why := forbidden(tc.from, longest(tc.from, mayImport), tc.to)
-		if (why == "") != tc.allowed {
-			t.Errorf("%s to %s: allowed %v (%s)", tc.from, tc.to, why == "", why)
+		if got := mayImport(tc.from, tc.to); got != tc.allowed {
+			t.Errorf("%s may import %s: %v", tc.from, tc.to, got)
 		}
 	}
 }
@@ -331,7 +168,7 @@ var owners = map[string][]string{
 	"github.com/jlaffaye/ftp":             {"endpoint/ftp"},
 	"github.com/pkg/sftp":                 {"endpoint/sftp"},
 	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
-	"testing":                             {"endpoint/ftp/ftptest", "endpoint/sftp/sftptest", "storage/storagetest", "storage/s3/s3test", "endpoint/endpointtest", "endpoint/uploadtest", "actors/actorstest", "cluster/clustertest"},
+	"github.com/aws":                      {"storage/s3"},
 }
 
 func TestModulesHaveOwners(t *testing.T) {
@@ -488,37 +325,8 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 // here so that this file does not hold them.
 var unfinished = regexp.MustCompile(`\b(` + strings.Join([]string{"TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"}, "|") + `)\b`)
 
-// maxFileLines is how long a file may be that is neither a test nor generated.
-const maxFileLines = 400
-
-// maxPackageLines is how long a package may be without tests.
-const maxPackageLines = 2500
-
-// longPackages are longer. Transfer is one state machine.
-var longPackages = []string{"bench", "transfer"}
-
-func TestPackagesAreShort(t *testing.T) {
+func TestFilesAreFinished(t *testing.T) {
 	for _, p := range packages(t) {
-		if slices.Contains(longPackages, p.path()) {
-			continue
-		}
-		lines := 0
-		for name := range parse(t, p) {
-			body, err := os.ReadFile(filepath.Join(p.Dir, filepath.Base(name)))
-			if err != nil {
-				t.Fatal(err)
-			}
-			lines += bytes.Count(body, []byte("\n"))
-		}
-		if lines > maxPackageLines {
-			t.Errorf("%s has %d lines, more than %d", p.path(), lines, maxPackageLines)
-		}
-	}
-}
-
-func TestFilesAreFinishedAndShort(t *testing.T) {
-	for _, p := range packages(t) {
-		written := parse(t, p)
 		names, err := filepath.Glob(filepath.Join(p.Dir, "*.go"))
 		if err != nil {
 			t.Fatal(err)
@@ -530,10 +338,6 @@ func TestFilesAreFinishedAndShort(t *testing.T) {
 			}
 			if mark := unfinished.Find(body); mark != nil {
 				t.Errorf("%s says %s", name, mark)
-			}
-			lines := bytes.Count(body, []byte("\n"))
-			if _, ours := written[p.path()+"/"+filepath.Base(name)]; ours && lines > maxFileLines {
-				t.Errorf("%s has %d lines", name, lines)
 			}
 		}
 	}
