@@ -51,6 +51,8 @@ type Config struct {
 	// Uploads sends uploads; without it they fail.
 	Uploads job.Uploads
 	Sealer  record.Sealer
+	// Access has the rules for what transfers and tasks may name; nil allows everything.
+	Access Access
 	// Resolver asks the resolvers of transfers; it may be nil.
 	Resolver job.Resolver
 	Meter    Meter
@@ -131,6 +133,12 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Buffers == nil {
 		c.Buffers = storage.NewBufferPool(64 << 20)
+	}
+	if c.Access == nil {
+		c.Access = allowAll{}
+	}
+	if c.Resolver != nil {
+		c.Resolver = checkedResolver{c.Resolver, c.Access}
 	}
 	if c.Uploads == nil {
 		c.Uploads = noUploads{}

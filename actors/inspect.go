@@ -33,6 +33,10 @@ type Inspected struct {
 // that the caller has, read how many bytes of content to return. Without content it tries HEAD
 // first, because some links are valid for only one GET.
 func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
+	spec.Destination = "" // nothing is written
+	if e := s.cfg.Access.Check(&spec); e != nil {
+		return Inspected{}, e
+	}
 	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {
 		head := spec
 		head.Method = http.MethodHead

@@ -142,7 +142,7 @@ func newSystem(cfg Config) *System {
 	cfg.Uploads = guardedUploads{cfg.Uploads, guard.Check}
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check)
 	s.hub = watch.New(s.watching(cfg))
-	s.setRequests = requests.New(s, cfg.Sealer, cfg.RouteTimeout)
+	s.setRequests = requests.New(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
 	s.spool = &spool.Store{Objects: cfg.Objects, Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.owners, s.readers = cfg, &ownership.Directory{}, &fetch.Readers{}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
@@ -234,6 +234,9 @@ func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*r
 }
 
 func (s *System) create(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
+	if e := s.cfg.Access.Check(&spec); e != nil {
+		return nil, false, e
+	}
 	check := s.checkDownload
 	if spec.Direction == request.Upload {
 		check = s.checkUpload
@@ -319,9 +322,14 @@ func (s *System) checkFree(ctx context.Context, t *transfer.State) error {
 // Command applies one of the command events. With an etag, it is refused unless
 // that is the current one.
 func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
-	if _, purge := ev.(transfer.Purge); purge {
+	switch ev := ev.(type) {
+	case transfer.Purge:
 		if err := requests.CheckPurge(ctx, s.setRequests, id); err != nil {
 			return nil, err
+		}
+	case transfer.Update:
+		if e := checkNewURL(s.cfg.Access, ev.Source); e != nil {
+			return nil, e
 		}
 	}
 	res, err := s.Request(ctx, &message.Command{ID: id, Event: ev, ETag: etag})

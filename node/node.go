@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"path/filepath"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -57,6 +58,7 @@ type Node struct {
 	tokens      *gate.Tokens
 	cert        *tlsconfig.Certificate
 	engine      *engine
+	access      access.Rules
 	objects     map[string]storage.ObjectStore
 	buffers     *storage.BufferPool
 	source      *sources
@@ -171,18 +173,24 @@ func (n *Node) openCredentials() (err error) {
 }
 
 func (n *Node) openSource() error {
-	n.engine = &engine{access: access.Rules{
+	n.engine = &engine{}
+	n.access = access.Rules{
 		Policy: egress.ForegroundPolicy(), AnyFile: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
-	}}
+		HoldsRecords: n.state.HoldsObject,
+		Private: []string{
+			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
+			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File,
+		},
+	}
 	if !n.role.foreground {
 		allow, err := config.ParsePrefixes(n.cfg.EgressAllow)
 		if err != nil {
 			return err
 		}
-		n.engine.access.Policy = egress.ServerPolicy(allow, n.self())
+		n.access.Policy = egress.ServerPolicy(allow, n.self())
 	}
 	config := network.Config{
-		Policy: n.engine.access.Policy, Network: n.cfg.Network(), Login: n.role.login, UserAgent: "godwit/" + n.cfg.Version,
+		Policy: n.access.Policy, Network: n.cfg.Network(), Login: n.role.login, UserAgent: "godwit/" + n.cfg.Version,
 	}
 	routes, err := network.New(config)
 	if err != nil {
@@ -302,7 +310,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Node: n.cfg.Name, Incarnation: ulid.Make().String(), Version: n.cfg.Version,
 		Records: records, Objects: n.objects, Buffers: n.buffers, Source: n.source, Uploads: n.source, Resolver: n.webhooks,
 		Sealer: n.sealer, Meter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
-		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(),
+		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}
 	if n.warm != nil {

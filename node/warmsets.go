@@ -13,7 +13,7 @@ func (n *Node) keepWarm(ctx context.Context, system *actors.System) (end func())
 	if n.warm == nil {
 		return func() {}
 	}
-	n.warm.System, n.warm.Admit, n.warm.Logger = system, n.engine.access.Check, n.cfg.Logger
+	n.warm.System, n.warm.Logger = system, n.cfg.Logger
 	n.warm.Records = &record.Store{Records: n.records, Sealer: n.sealer, Meter: n.metrics, Random: rand.Float64, Logger: n.cfg.Logger}
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/netip"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -19,9 +20,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// Rules refuse at once what would fail for sure later: servers at literal
-// addresses that may not be connected to, and files outside the roots. Names are
-// judged when they are dialled, links when files are opened.
+// Rules refuse servers at literal addresses that may not be connected to, files outside the roots,
+// and the node's own state. Host names are checked when they are dialed, and symbolic links that
+// leave a root when files are opened. The engine applies the rules: see actors.Access.
 type Rules struct {
 	Policy egress.Policy
 	// AnyFile allows file:// anywhere; otherwise only below roots.
@@ -30,6 +31,12 @@ type Rules struct {
 	// Spool is where the node writes sources itself: a URL that ends in a slash, ""
 	// for nowhere.
 	Spool string
+	// HoldsRecords reports whether the object "bucket/key" belongs to the state store; nil if no
+	// object does.
+	HoldsRecords func(name string) bool
+	// Private are the node's own folders and files, such as its state and its keys. They are refused
+	// even below a root. Paths that do not exist are ignored.
+	Private []string
 }
 
 // Check judges a normalized specification.
@@ -84,12 +91,26 @@ func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
 	return r.checkFar("source.url", spec.Source)
 }
 
+// CheckURL checks a normalized URL that replaces the URL of an existing transfer.
+func (r Rules) CheckURL(url string) *errcode.Error {
+	var e *errcode.Error
+	if locator.InStore(url) {
+		e = r.checkNear(url, "url", "uses")
+	} else {
+		e = r.checkFar("url", url)
+	}
+	if e != nil {
+		e.Op = "change transfer"
+	}
+	return e
+}
+
 // checkRead judges a source that this node reads itself.
 func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	switch {
 	case !spec.Outgoing.Spooled:
 		return r.checkNear(spec.Source, "source.url", "reads")
-	case !r.spooled(spec.Source):
+	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
 		// It will be deleted with the transfer.
 		return &errcode.Error{
 			Code: errcode.PathDenied, Op: "create transfer", Field: "source.url",
@@ -104,6 +125,12 @@ func (r Rules) spooled(place string) bool {
 	return r.Spool != "" && config.InSpool(place, r.Spool)
 }
 
+// isRecord reports whether a place is an object of the state store.
+func (r Rules) isRecord(place string) bool {
+	name, isObject := strings.CutPrefix(place, "s3://")
+	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
+}
+
 // checkFar judges URLs by those of their hosts that are addresses.
 func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	for _, url := range urls {
@@ -115,23 +142,57 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	return nil
 }
 
-// checkNear judges a place that a user names: no file outside of the roots, and
-// nothing that was spooled for somebody. The rest is for the store to judge.
+// checkNear checks a file or object that a user names: it must not be part of the node's state or
+// spool, and a file must lie below a root.
 func (r Rules) checkNear(place, field, does string) *errcode.Error {
-	denied := errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
-	if r.spooled(place) {
-		if strings.HasPrefix(place, "s3://") {
-			denied.Code = errcode.KeyReserved
-		}
-		denied.Message = "this node keeps spooled sources there"
-		return &denied
-	}
+	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := strings.CutPrefix(place, "file://")
-	if !isFile || r.AnyFile || r.below(path) {
+	if !isFile {
+		denied.Code = errcode.KeyReserved
+	}
+	switch {
+	case r.spooled(place):
+		denied.Message = "this node keeps spooled sources there"
+	case r.isRecord(place):
+		denied.Message = "this node keeps its state there"
+	case isFile && !r.AnyFile && !r.below(path):
+		denied.Message = "this node " + does + " files below its file roots only"
+	case isFile && r.isPrivate(path):
+		denied.Message = "this node keeps its state or its keys there"
+	default:
 		return nil
 	}
-	denied.Message = "this node " + does + " files below its file roots only"
-	return &denied
+	return denied
+}
+
+// isPrivate reports whether a path names something private or lies below it. Files are compared,
+// not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
+func (r Rules) isPrivate(path string) bool {
+	var private []os.FileInfo
+	for _, name := range r.Private {
+		if info, err := os.Stat(name); err == nil {
+			private = append(private, info)
+		}
+	}
+	for at := existingPart(path); ; at = filepath.Dir(at) {
+		info, err := os.Stat(at)
+		if err == nil && slices.ContainsFunc(private, func(p os.FileInfo) bool { return os.SameFile(p, info) }) {
+			return true
+		}
+		if at == filepath.Dir(at) {
+			return false
+		}
+	}
+}
+
+// existingPart returns the longest leading part of a path that exists, with symbolic links resolved.
+func existingPart(path string) string {
+	for ; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			return resolved
+		}
+	}
+	return path
 }
 
 // checkWebhook refuses a receiver that is never delivered to.

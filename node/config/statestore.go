@@ -56,8 +56,14 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 // or else those of the AWS command line.
 func (s StateStore) ObjectConfig(pool *storage.BufferPool) (s3.Config, error) {
 	cfg := s.S3
-	cfg.Pool, cfg.Reserved = pool, path.Join(cfg.Bucket, cfg.Prefix)
+	cfg.Pool, cfg.Reserved = pool, s.HoldsObject
 	return cfg.WithEnvironment()
+}
+
+// HoldsObject reports whether the object "bucket/key" lies among the records, or might for a server
+// that normalizes names.
+func (s StateStore) HoldsObject(name string) bool {
+	return s.Dir == "" && locator.ObjectUnder(name, path.Join(s.S3.Bucket, s.S3.Prefix))
 }
 
 // StateFolder is the default state store, relative to the data folder.
@@ -107,13 +113,12 @@ func (s StateStore) SpoolDir() string {
 // InSpool reports whether a canonical location is in the spool, or might be for a store that
 // normalizes names.
 func InSpool(place, spool string) bool {
-	object, isS3 := strings.CutPrefix(spool, "s3://")
+	folder, isS3 := strings.CutPrefix(spool, "s3://")
 	if !isS3 {
 		return strings.HasPrefix(place, spool)
 	}
-	bucket, under, _ := strings.Cut(object, "/")
-	key, same := strings.CutPrefix(place, "s3://"+bucket+"/")
-	return same && locator.KeyUnder(key, under)
+	name, isObject := strings.CutPrefix(place, "s3://")
+	return isObject && locator.ObjectUnder(name, folder)
 }
 
 // Redacted returns the URL of the store without credentials. ParseStateStore can read that of a

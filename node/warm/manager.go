@@ -18,7 +18,6 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
 
@@ -39,9 +38,7 @@ const (
 type Manager struct {
 	System  *actors.System
 	Records *record.Store
-	// Admit returns an error for downloads that this node never makes.
-	Admit  func(*request.Spec) *errcode.Error
-	Logger *slog.Logger
+	Logger  *slog.Logger
 
 	mu      sync.Mutex
 	changed map[string]bool // guarded by mu

@@ -184,9 +184,6 @@ func listed(e manifest.Entry) warm.ListEntry {
 
 // inspect asks a source, several times if it does not answer.
 func (r *run) inspect(ctx context.Context, source request.Spec, known content.Validator, read int64) (actors.Inspected, error) {
-	if e := r.Admit(&source); e != nil {
-		return actors.Inspected{}, e
-	}
 	for failures := 1; ; failures++ {
 		found, err := r.System.Inspect(ctx, source, known, read)
 		if err == nil || failures == maxTries || record.AsError(err).Code.Class() != errcode.Transient || retry.Wait(ctx, failures, r.Records.Random) != nil {
@@ -293,17 +290,15 @@ func (r *run) startDownloads(ctx context.Context, downloads []download) error {
 	for _, w := range downloads {
 		item := &r.state.Items[w.item]
 		all.Go(func() error {
-			e := r.Admit(&w.request)
-			if e == nil {
-				// The transfer may exist even if the call fails.
-				item.Transfer = w.request.ID
-				_, _, err := r.System.Create(ctx, w.request, true)
-				if err == nil {
-					return nil
-				}
-				if e = record.AsError(err); e.Code.Class() == errcode.Transient {
-					return err
-				}
+			// The transfer may exist even if the call fails.
+			item.Transfer = w.request.ID
+			_, _, err := r.System.Create(ctx, w.request, true)
+			if err == nil {
+				return nil
+			}
+			e := record.AsError(err)
+			if e.Code.Class() == errcode.Transient {
+				return err
 			}
 			item.Outcome, item.Err, item.Transfer = warm.Failed, e, ""
 			return nil

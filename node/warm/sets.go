@@ -34,8 +34,12 @@ func (k *Manager) Create(ctx context.Context, spec warm.Spec, replace bool, secr
 	}
 	of := spec.Download
 	of.Destination += "x"
-	if e := k.Admit(&of); e != nil {
+	if e := k.System.Access().Check(&of); e != nil {
 		e.Field = "download." + e.Field
+		return state, false, e
+	}
+	if e := k.System.Access().CheckTask(spec.Group.Task); e != nil {
+		e.Field = "completionGroup." + e.Field
 		return state, false, e
 	}
 	if err := k.checkQuota(ctx, spec.Name); err != nil {

@@ -40,9 +40,9 @@ type Config struct {
 	RootCAs *x509.CertPool
 	// Pool gives memory for parts; required by [OpenObjects].
 	Pool *storage.BufferPool
-	// Reserved is "bucket/prefix" of the state store: objects under it are
-	// refused with ErrDenied, so that no transfer reads or replaces records.
-	Reserved string
+	// Reserved, when not nil, reports whether "bucket/key" belongs to the state store. Such objects
+	// are refused with ErrDenied, whichever version has recorded the transfer.
+	Reserved func(name string) bool
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
 	// profile is set by WithEnvironment.

@@ -36,10 +36,9 @@ const tokenKey = "godwit-token"
 
 // Objects is a [storage.ObjectStore]; names are "bucket/key".
 type Objects struct {
-	cfg      Config
-	core     *minio.Core
-	pool     *storage.BufferPool
-	reserved string
+	cfg  Config
+	core *minio.Core
+	pool *storage.BufferPool
 	// noChecksums is set when the server has refused CRC-64/NVME.
 	noChecksums atomic.Bool
 	// noChecksumMode is set when the server has refused to return checksums.
@@ -65,7 +64,7 @@ func OpenObjects(cfg Config) (*Objects, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Objects{cfg: cfg, core: core, pool: cfg.Pool, reserved: strings.Trim(cfg.Reserved, "/")}, nil
+	return &Objects{cfg: cfg, core: core, pool: cfg.Pool}, nil
 }
 
 // Limits implements [storage.ObjectStore].
@@ -149,7 +148,7 @@ func (s *Objects) split(op, name string) (bucket, key string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if s.reserved != "" && (name == s.reserved || strings.HasPrefix(name, s.reserved+"/")) {
+	if s.cfg.Reserved != nil && s.cfg.Reserved(name) {
 		return "", "", &storage.Error{
 			Op: op, Name: name, Kind: storage.ErrDenied,
 			Err: fmt.Errorf("the name is reserved for the state store"),

@@ -1,8 +1,8 @@
 package locator
 
 import (
+	"encoding/hex"
 	"net/netip"
-	"net/url"
 	"path"
 	"strings"
 	"unicode/utf8"
@@ -94,22 +94,48 @@ func validBucket(b string) bool {
 	return err != nil
 }
 
-// KeyUnder reports whether a key lies under a prefix, or might to a store or a
-// proxy that decodes escapes, cleans paths or ignores case.
+// KeyUnder reports whether a key lies under a prefix, or might for a store or a proxy that decodes
+// escapes, takes backslashes for slashes, cleans paths or ignores case.
 func KeyUnder(key, prefix string) bool {
 	prefix = strings.ToLower(strings.Trim(prefix, "/"))
 	if prefix == "" {
 		return false
 	}
 	for {
-		clean := strings.ToLower(strings.TrimPrefix(path.Clean("/"+key), "/"))
-		if clean == prefix || strings.HasPrefix(clean, prefix+"/") {
-			return true
+		slashed := strings.ReplaceAll(key, `\`, "/")
+		for _, form := range []string{key, path.Clean("/" + key)[1:], path.Clean("/" + slashed)[1:]} {
+			if strings.HasPrefix(strings.ToLower(form)+"/", prefix+"/") {
+				return true
+			}
 		}
-		decoded, err := url.PathUnescape(key)
-		if err != nil || decoded == key {
+		decoded := decodeEscapes(key)
+		if decoded == key {
 			return false
 		}
 		key = decoded
 	}
+}
+
+// ObjectUnder is [KeyUnder] for names of the form "bucket/key" and "bucket/prefix"; the prefix may
+// be empty. In a path-style request, ".." can also lead from one bucket into another.
+func ObjectUnder(name, folder string) bool {
+	bucket, key, _ := strings.Cut(name, "/")
+	folderBucket, prefix, _ := strings.Cut(folder, "/")
+	return KeyUnder(name, folder) || strings.EqualFold(bucket, folderBucket) && KeyUnder(key, prefix)
+}
+
+// decodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.
+func decodeEscapes(s string) string {
+	var out strings.Builder
+	for i := 0; i < len(s); i++ {
+		if s[i] == '%' && i+2 < len(s) {
+			if b, err := hex.DecodeString(s[i+1 : i+3]); err == nil {
+				out.Write(b)
+				i += 2
+				continue
+			}
+		}
+		out.WriteByte(s[i])
+	}
+	return out.String()
 }

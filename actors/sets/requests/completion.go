@@ -26,6 +26,9 @@ func (s *Sets) CreateCompletionAgain(ctx context.Context, spec completion.Spec) 
 }
 
 func (s *Sets) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
+	if e := s.checkTask(state.Spec.Task); e != nil {
+		return Completion{}, false, e
+	}
 	body := &recordpb.CompletionGroup{}
 	if err := record.EncodeCompletion(body, &state, s.sealer); err != nil {
 		return Completion{}, false, errcode.Errorf(errcode.Internal, "%v", err)

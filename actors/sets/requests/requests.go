@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/task"
 )
 
 // Sets has the requests for all groups and tasks of a cluster. It is safe for concurrent use; its
@@ -20,14 +21,16 @@ import (
 type Sets struct {
 	cluster Cluster
 	sealer  record.Sealer
+	// checkTask refuses a new or changed task that the access rules forbid.
+	checkTask func(*task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is moving.
 	timeout time.Duration
 }
 
-// New returns the requests for a cluster. Timeout is how long a request waits for an entity that
-// is moving.
-func New(cluster Cluster, sealer record.Sealer, timeout time.Duration) *Sets {
-	return &Sets{cluster: cluster, sealer: sealer, timeout: timeout}
+// New returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
+// is how long a request waits for an entity that is moving.
+func New(cluster Cluster, sealer record.Sealer, checkTask func(*task.Spec) *errcode.Error, timeout time.Duration) *Sets {
+	return &Sets{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
 }
 
 // Cluster sends requests to transfers, groups and tasks on all nodes.

@@ -31,6 +31,11 @@ func (s *Sets) CancelTask(ctx context.Context, id string) (Task, error) {
 
 // UpdateTask changes the webhook that a task calls: see task.Update.
 func (s *Sets) UpdateTask(ctx context.Context, id string, spec task.Spec) (Task, error) {
+	if spec.URL != "" {
+		if e := s.checkTask(&spec); e != nil {
+			return Task{}, e
+		}
+	}
 	found, err := s.Task(ctx, id)
 	if err != nil {
 		return Task{}, err
