@@ -18,19 +18,29 @@ import (
 	"godwit/transfer/completion"
 )
 
-// Format is the format of most records, which all nodes of a cluster must know. Versions
-// that know no newer one wait with a record of NewestFormat for a node that does.
+// A record is written in the oldest format whose readers act correctly on it. A node that does not
+// know the format leaves the record to a node that does.
 const (
-	Format       = 1
-	NewestFormat = 2
+	// Format is the format of most records, which all nodes of a cluster must know.
+	Format = 1
+	// formatSealedMembers is the format of an open completion group that names its members. Older
+	// versions would look for markers of the members.
+	formatSealedMembers = 2
+	// NewestFormat is the format of records on which readers of format 2 would act wrongly.
+	NewestFormat = 3
 )
 
-// formatOf returns the format in which a body is written. Older versions would look for
-// the markers of the members that an open completion group names.
+// formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {
-	g, ok := body.(*recordpb.CompletionGroup)
-	if ok && g.GetSealedMembers() && (g.GetPhase() == string(completion.PhaseOpen) || len(g.GetMemberPages()) > 0) {
-		return NewestFormat
+	switch b := body.(type) {
+	case *recordpb.Transfer:
+		if decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
+			return NewestFormat
+		}
+	case *recordpb.CompletionGroup:
+		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
+			return formatSealedMembers
+		}
 	}
 	return Format
 }

@@ -2083,6 +2083,8 @@ components:
           type: string
         md5:
           type: string
+        sha384:
+          type: string
     CreateTransferRequest:
       type: object
       additionalProperties: false

@@ -157,6 +157,8 @@ func checksums(st *transfer.State) *pb.Checksums {
 	switch st.Spec.Declared.Algorithm {
 	case "sha512":
 		out.Sha512 = new(st.Spec.Declared.Digits)
+	case "sha384":
+		out.Sha384 = new(st.Spec.Declared.Digits)
 	case "sha1":
 		out.Sha1 = new(st.Spec.Declared.Digits)
 	case "md5":
@@ -165,7 +167,7 @@ func checksums(st *transfer.State) *pb.Checksums {
 	if st.HasCRC64 {
 		out.Crc64Nvme = base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, st.CRC64))
 	}
-	if out.Sha256 == "" && out.Sha512 == nil && out.Sha1 == nil && out.Md5 == nil && out.Crc64Nvme == "" {
+	if out.Sha256 == "" && st.Spec.Declared.Digits == "" && out.Crc64Nvme == "" {
 		return nil
 	}
 	return out

@@ -90,12 +90,12 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	}
 	switch {
 	case m.GetChecksums().GetCrc64Nvme() != "":
-		return unsupported("checksums.crc64nvme", "a SHA-256, SHA-512, SHA-1 or MD5 can be declared")
+		return unsupported("checksums.crc64nvme", "a SHA-256, SHA-512, SHA-384, SHA-1 or MD5 can be declared")
 	case declaredTwice(m.GetChecksums()):
-		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "declare the strongest of SHA-512, SHA-1 and MD5 only"}
+		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "declare the strongest of SHA-512, SHA-384, SHA-1 and MD5 only"}
 	case ofTasksOnly(m.GetResolver()):
 		return unsupported("resolver", "of a resolver only url and secret can be given")
-	case m.GetDigest() != "" && m.GetDigest() != "sha256":
+	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
 		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.digest", Message: "the only digest is sha256"}
 	}
 	if e := expressibleUpload(m); e != nil {
@@ -178,6 +178,8 @@ func toDeclared(c *pb.Checksums) content.Checksum {
 	switch {
 	case c.GetSha512() != "":
 		return content.Checksum{Algorithm: "sha512", Digits: c.GetSha512()}
+	case c.GetSha384() != "":
+		return content.Checksum{Algorithm: "sha384", Digits: c.GetSha384()}
 	case c.GetSha1() != "":
 		return content.Checksum{Algorithm: "sha1", Digits: c.GetSha1()}
 	case c.GetMd5() != "":
@@ -188,5 +190,5 @@ func toDeclared(c *pb.Checksums) content.Checksum {
 
 func declaredTwice(c *pb.Checksums) bool {
 	sum := toDeclared(c)
-	return sum.Digits != c.GetSha512()+c.GetSha1()+c.GetMd5()
+	return sum.Digits != c.GetSha512()+c.GetSha384()+c.GetSha1()+c.GetMd5()
 }

@@ -11,7 +11,7 @@ import (
 
 // Checksum is a declared digest of a content. Its zero value is none.
 type Checksum struct {
-	// Algorithm is md5, sha1, sha256 or sha512; Digits are in lower-case hex.
+	// Algorithm is md5, sha1, sha256, sha384 or sha512; Digits are in lower-case hex.
 	Algorithm, Digits string
 }
 
@@ -36,31 +36,81 @@ func ParseChecksum(s string) (string, *errcode.Error) {
 	return c.Digits, nil
 }
 
-// ReadChecksum reads a digest as projects publish it: "sha512:HEX", "sha-512=HEX",
-// "sha512-BASE64", or digits alone, whose number tells the algorithm. It fails with
+// ReadChecksum reads a digest as projects publish it: "sha512:HEX", "sha-512=HEX", "sha512-BASE64",
+// "sha512:BASE64", or hexadecimal digits alone, whose number determines the algorithm. It fails with
 // checksum.invalid.
 func ReadChecksum(s string) (Checksum, *errcode.Error) {
-	if name, text, found := strings.Cut(s, "-"); found && !strings.ContainsAny(s, ":") {
-		if sum, err := base64.StdEncoding.DecodeString(text); err == nil && len(sum) > 0 && digestSize(name) == len(sum) {
-			return Checksum{strings.ToLower(name), hex.EncodeToString(sum)}, nil
-		}
+	if name, text, found := strings.Cut(s, "-"); found && digestSize(name) > 0 {
+		return DecodeChecksum(name, text)
 	}
-	name, digits := "", s
 	if i := strings.IndexAny(s, ":="); i >= 0 {
-		name, digits = strings.ReplaceAll(strings.ToLower(s[:i]), "-", ""), s[i+1:]
-		if digestSize(name) == 0 {
-			return Checksum{}, errcode.Invalid(errcode.Checksum, "checksum", "the algorithm must be sha256, sha512, sha1 or md5")
-		}
-	} else if i := slices.IndexFunc(algorithms, func(a algorithm) bool { return len(s) == 2*a.size }); i >= 0 {
-		name = algorithms[i].name
+		return DecodeChecksum(strings.ReplaceAll(s[:i], "-", ""), s[i+1:])
 	}
-	if name == "" || len(digits) != 2*digestSize(name) {
-		return Checksum{}, errcode.Invalid(errcode.Checksum, "checksum", "a SHA-256 has 64 hexadecimal digits, a SHA-512 128, a SHA-1 40 and an MD5 32; these are %d characters", len(digits))
-	}
-	for i := range len(digits) {
-		if !strings.ContainsRune("0123456789abcdefABCDEF", rune(digits[i])) {
-			return Checksum{}, errcode.Invalid(errcode.Checksum, "checksum", "character %d is no hexadecimal digit", i+1)
+	for _, a := range algorithms {
+		if len(s) == 2*a.size {
+			return decodeHex(a.name, s)
 		}
 	}
-	return Checksum{name, strings.ToLower(digits)}, nil
+	return Checksum{}, invalidChecksum("a SHA-256 has 64 hexadecimal digits, a SHA-512 128, a SHA-384 96, a SHA-1 40 and an MD5 32; these are %d characters", len(s))
+}
+
+// DecodeChecksum reads a digest of a known algorithm, in hexadecimal or in any variant of Base64. It
+// fails with checksum.invalid.
+func DecodeChecksum(algorithm, text string) (Checksum, *errcode.Error) {
+	algorithm = strings.ToLower(algorithm)
+	size := digestSize(algorithm)
+	if size == 0 {
+		return Checksum{}, invalidChecksum("the algorithm must be sha256, sha512, sha384, sha1 or md5")
+	}
+	if len(text) == 2*size {
+		return decodeHex(algorithm, text)
+	}
+	// Hexadecimal digits of the wrong length can be valid Base64 of the right length.
+	if strings.Trim(text, hexDigits) != "" {
+		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
+			if sum, err := encoding.Strict().DecodeString(strings.TrimRight(text, "=")); err == nil && len(sum) == size {
+				return Checksum{algorithm, hex.EncodeToString(sum)}, nil
+			}
+		}
+	}
+	return Checksum{}, invalidChecksum("%s has %d hexadecimal digits; these are %d characters", algorithm, 2*size, len(text))
+}
+
+const hexDigits = "0123456789abcdefABCDEF"
+
+func decodeHex(algorithm, digits string) (Checksum, *errcode.Error) {
+	if rest := strings.TrimLeft(digits, hexDigits); rest != "" {
+		return Checksum{}, invalidChecksum("character %d is no hexadecimal digit", len(digits)-len(rest)+1)
+	}
+	return Checksum{algorithm, strings.ToLower(digits)}, nil
+}
+
+func invalidChecksum(format string, args ...any) *errcode.Error {
+	return errcode.Invalid(errcode.Checksum, "checksum", format, args...)
+}
+
+// Checksums are digests of one content: at most one for each algorithm, the strongest first.
+type Checksums []Checksum
+
+// Add returns the checksums with more of them, and does not change c. It fails with checksum.mismatch
+// if two of one algorithm differ.
+func (c Checksums) Add(more ...Checksum) (Checksums, *errcode.Error) {
+	c = slices.Clone(c)
+	for _, sum := range more {
+		i, found := slices.BinarySearchFunc(c, sum, func(a, b Checksum) int { return digestSize(b.Algorithm) - digestSize(a.Algorithm) })
+		if !found {
+			c = slices.Insert(c, i, sum)
+		} else if c[i] != sum {
+			return nil, errcode.Errorf(errcode.Mismatch, "the checksums %s and %s contradict each other", c[i], sum)
+		}
+	}
+	return c, nil
+}
+
+// Strongest returns the strongest checksum, or the zero value if there is none.
+func (c Checksums) Strongest() Checksum {
+	if len(c) == 0 {
+		return Checksum{}
+	}
+	return c[0]
 }

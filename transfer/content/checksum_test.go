@@ -1,6 +1,10 @@
 package content
 
 import (
+	"crypto/sha512"
+	"encoding/base64"
+	"encoding/hex"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,4 +39,40 @@ func FuzzParseChecksum(f *testing.F) {
 			t.Fatalf("%q becomes %q, which becomes %q (%v)", s, got, again, err)
 		}
 	})
+}
+
+func TestReadChecksumSpellings(t *testing.T) {
+	sum := sha512.Sum384([]byte("godwit"))
+	want := Checksum{"sha384", hex.EncodeToString(sum[:])}
+	for _, text := range []string{
+		want.Digits, "SHA-384=" + want.Digits, "sha384-" + want.Digits,
+		"sha384-" + base64.StdEncoding.EncodeToString(sum[:]), "sha384:" + base64.URLEncoding.EncodeToString(sum[:]),
+	} {
+		if got, err := ReadChecksum(text); err != nil || got != want {
+			t.Errorf("%s: %v, %v", text, got, err)
+		}
+	}
+	// 64 hexadecimal digits are also Base64 of 48 bytes.
+	if got, err := ReadChecksum("sha384-" + want.Digits[:64]); err == nil {
+		t.Errorf("a truncated digest was read as %v", got)
+	}
+	d := NewDigester("sha384")
+	_, _ = d.Write([]byte("god"))
+	resumed := NewDigester("sha384")
+	restored := resumed.Restore(d.State())
+	_, _ = resumed.Write([]byte("wit"))
+	if _, got := resumed.Sums(); !restored || got != want.Digits {
+		t.Errorf("computed %s, restored %t", got, restored)
+	}
+}
+
+func TestChecksumsAdd(t *testing.T) {
+	md5, sha256, sha384 := Checksum{"md5", "01"}, Checksum{"sha256", "02"}, Checksum{"sha384", "03"}
+	got, err := Checksums{}.Add(md5, sha384, sha256, md5)
+	if err != nil || !slices.Equal(got, Checksums{sha384, sha256, md5}) || got.Strongest() != sha384 {
+		t.Fatalf("%v, %v", got, err)
+	}
+	if _, err := got.Add(Checksum{"md5", "04"}); err == nil || err.Code != errcode.Mismatch {
+		t.Errorf("two different MD5 digests: %v", err)
+	}
 }

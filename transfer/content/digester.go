@@ -24,6 +24,7 @@ type algorithm struct {
 var algorithms = []algorithm{
 	{"sha256", sha256.Size, sha256.New},
 	{"sha512", sha512.Size, sha512.New},
+	{"sha384", sha512.Size384, sha512.New384},
 	{"sha1", sha1.Size, sha1.New},
 	{"md5", md5.Size, md5.New},
 }

@@ -79,7 +79,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVarP(&f.method, "method", "X", "", method)
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
 	f.network.add(cmd)
-	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; of a download also sha512, sha1 or md5")
+	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; of a download also sha512, sha384, sha1 or md5")
 	option.AddWord(cmd, &f.digest, "digest", "", "compute this digest of the content", "sha256")
 	fs.StringVar(&f.group, "group", "", "transfer group whose order and limit it obeys; made when there is none")
 	fs.StringVar(&f.completionGroup, "completion-group", "", "completion group that waits for it; it must exist and not be enabled")
@@ -207,6 +207,9 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	switch sum.Algorithm {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits
+	case "sha384":
+		// A server that does not know the field refuses the digest.
+		t.Checksums.Sha384, t.Digest = &sum.Digits, sum.Algorithm
 	case "sha1":
 		t.Checksums.Sha1 = &sum.Digits
 	case "md5":

@@ -159,7 +159,7 @@ func readFile(path string, into io.Writer) error {
 
 // declaredChecksum returns the one checksum that a transfer declares, or has checked.
 func declaredChecksum(c *pb.Checksums) content.Checksum {
-	for name, digits := range map[string]string{"sha512": c.GetSha512(), "sha1": c.GetSha1(), "md5": c.GetMd5()} {
+	for name, digits := range map[string]string{"sha512": c.GetSha512(), "sha384": c.GetSha384(), "sha1": c.GetSha1(), "md5": c.GetMd5()} {
 		if digits != "" {
 			return content.Checksum{Algorithm: name, Digits: digits}
 		}

@@ -2409,9 +2409,12 @@ type Checksums struct {
 	Crc64Nvme string `protobuf:"bytes,2,opt,name=crc64nvme,proto3" json:"crc64nvme,omitempty"`
 	// Lower-case hex; what was declared, compared with the content. One of these is
 	// declared at most.
-	Sha512        *string `protobuf:"bytes,3,opt,name=sha512,proto3,oneof" json:"sha512,omitempty"`
-	Sha1          *string `protobuf:"bytes,4,opt,name=sha1,proto3,oneof" json:"sha1,omitempty"`
-	Md5           *string `protobuf:"bytes,5,opt,name=md5,proto3,oneof" json:"md5,omitempty"`
+	Sha512 *string `protobuf:"bytes,3,opt,name=sha512,proto3,oneof" json:"sha512,omitempty"`
+	Sha1   *string `protobuf:"bytes,4,opt,name=sha1,proto3,oneof" json:"sha1,omitempty"`
+	Md5    *string `protobuf:"bytes,5,opt,name=md5,proto3,oneof" json:"md5,omitempty"`
+	// Set Transfer.digest to "sha384" with it: a server that does not know this field then
+	// refuses the request instead of leaving the content unchecked.
+	Sha384        *string `protobuf:"bytes,6,opt,name=sha384,proto3,oneof" json:"sha384,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2477,6 +2480,13 @@ func (x *Checksums) GetSha1() string {
 func (x *Checksums) GetMd5() string {
 	if x != nil && x.Md5 != nil {
 		return *x.Md5
+	}
+	return ""
+}
+
+func (x *Checksums) GetSha384() string {
+	if x != nil && x.Sha384 != nil {
+		return *x.Sha384
 	}
 	return ""
 }
@@ -4699,16 +4709,18 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tretryable\x18\x04 \x01(\bR\tretryable\x12(\n" +
-	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\"\xaa\x01\n" +
+	"\x10web_error_status\x18\x05 \x01(\tR\x0ewebErrorStatus\"\xd2\x01\n" +
 	"\tChecksums\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tcrc64nvme\x18\x02 \x01(\tR\tcrc64nvme\x12\x1b\n" +
 	"\x06sha512\x18\x03 \x01(\tH\x00R\x06sha512\x88\x01\x01\x12\x17\n" +
 	"\x04sha1\x18\x04 \x01(\tH\x01R\x04sha1\x88\x01\x01\x12\x15\n" +
-	"\x03md5\x18\x05 \x01(\tH\x02R\x03md5\x88\x01\x01B\t\n" +
+	"\x03md5\x18\x05 \x01(\tH\x02R\x03md5\x88\x01\x01\x12\x1b\n" +
+	"\x06sha384\x18\x06 \x01(\tH\x03R\x06sha384\x88\x01\x01B\t\n" +
 	"\a_sha512B\a\n" +
 	"\x05_sha1B\x06\n" +
-	"\x04_md5\"\x87\x01\n" +
+	"\x04_md5B\t\n" +
+	"\a_sha384\"\x87\x01\n" +
 	"\x15CreateTransferRequest\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x19\n" +
 	"\x05start\x18\x02 \x01(\bH\x00R\x05start\x88\x01\x01\x12\x18\n" +
