@@ -89,6 +89,9 @@ type CompleteOptions struct {
 	// Replace allows replacing an object of the same name; without it
 	// Complete returns ErrExists when there is one that is not ours.
 	Replace bool
+	// TrustServer leaves the protection of an existing object to the server alone. It is for probes
+	// of the server.
+	TrustServer bool
 	// Check verifies the parts again before they are published, where the store would not do so by
 	// itself; ErrPartLost if one has changed. It is for callers that did not write the parts just
 	// now.

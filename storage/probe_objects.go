@@ -113,6 +113,7 @@ func (p *objectProbe) keepExisting(ctx context.Context) finding {
 	if err != nil {
 		return unknown(err)
 	}
+	b.opts.TrustServer = true
 	_, err = p.store.Complete(ctx, b.up, b.parts, b.opts)
 	if f, ok := expectRefused(err, ErrExists); !ok {
 		return f

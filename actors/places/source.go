@@ -8,6 +8,7 @@ import (
 	"mime"
 	"net/http" //nolint:depguard // its words only: no request is made here
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +49,7 @@ func (s storedSource) Open(ctx context.Context, req endpoint.Request) (*endpoint
 		return nil, record.StoreError(err)
 	}
 	found := storedAnswer(req, info)
-	if !req.Validator.Empty() && !req.Validator.Same(found.Validator) {
+	if !req.Validator.Same(found.Validator) || req.Offset > 0 && req.Size > 0 && req.Size != info.Size {
 		_ = body.Close()
 		return nil, storedChange()
 	}
@@ -68,11 +69,14 @@ func storedChange() *errcode.Error {
 // storedAnswer returns the response of a server for a stored object.
 func storedAnswer(req endpoint.Request, info storage.ObjectInfo) *endpoint.Response {
 	now := time.Now().UTC()
-	v := content.Validator{ETag: `"` + info.ETag + `"`, LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: now}
+	v := content.Validator{LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: now}
+	headers := []remote.Header{{Name: "Last-Modified", Value: v.LastModified}}
+	if info.ETag != "" { // an empty tag would make all versions equal
+		v.ETag = `"` + info.ETag + `"`
+		headers = slices.Insert(headers, 0, remote.Header{Name: "Etag", Value: v.ETag})
+	}
 	found := &endpoint.Response{
-		Shown: remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: []remote.Header{
-			{Name: "Etag", Value: v.ETag}, {Name: "Last-Modified", Value: v.LastModified},
-		}},
+		Shown:     remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
 		ModTime: info.ModTime, ContentType: storedType(req, info),
 	}

@@ -76,8 +76,9 @@ func (s *Objects) Begin(ctx context.Context, name string, opts storage.BeginOpti
 	return storage.Upload{Name: name, ID: id}, nil
 }
 
-// checkConditions finds out, before anything is sent, whether the server supports the condition
-// under which the object will be published: it tries to complete an upload that does not exist.
+// checkConditions finds out, before anything is sent, whether the server refuses the condition
+// under which the object will be published: it tries to complete an upload that does not exist. A
+// server that ignores the condition passes, see checkAbsent.
 func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil

@@ -38,9 +38,17 @@ func (s *Objects) Complete(ctx context.Context, up storage.Upload, parts []stora
 	}
 	var info storage.ObjectInfo
 	for n := 0; ; n++ {
-		if len(parts) == 0 {
+		switch err = s.checkAbsent(ctx, op, up.Name, opts); {
+		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
+			// An upload that is gone takes precedence, as in the server's own response.
+			id, _ := uploadID(up)
+			if _, listErr := s.isEmpty(ctx, up.Name, bucket, key, id); errors.Is(listErr, storage.ErrNoUpload) {
+				err = listErr
+			}
+		case err != nil:
+		case len(parts) == 0:
 			_, err = s.putObject(ctx, bucket, key, nil, opts) // S3 completes no upload without parts
-		} else {
+		default:
 			err = s.assemble(ctx, up, bucket, key, parts, opts)
 		}
 		info, err = s.confirm(ctx, up.Name, opts, err)
@@ -62,6 +70,23 @@ func (s *Objects) Complete(ctx context.Context, up storage.Upload, parts []stora
 	}
 	s.layouts.forget(up.ID)
 	return info, nil
+}
+
+// checkAbsent fails with ErrExists if an object is in the way of one that must not replace it. It is
+// called just before publishing, because some servers accept If-None-Match and ignore it. Without
+// the permission to read the object only the server's condition protects it.
+func (s *Objects) checkAbsent(ctx context.Context, op, name string, opts storage.CompleteOptions) error {
+	if opts.Replace || opts.TrustServer {
+		return nil
+	}
+	_, err := s.Stat(ctx, name)
+	switch {
+	case err == nil:
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrExists}
+	case errors.Is(err, storage.ErrNotFound), errors.Is(err, storage.ErrNotPermitted):
+		return nil
+	}
+	return err
 }
 
 // checkParts compares the parts with what shall be published: numbers rise,
@@ -144,6 +169,9 @@ func (s *Objects) confirm(ctx context.Context, name string, opts storage.Complet
 	}
 	if kind == "" {
 		return info, nil
+	}
+	if storage.KindOf(cause) == kind {
+		return storage.ObjectInfo{}, cause
 	}
 	return storage.ObjectInfo{}, &storage.Error{Op: "complete", Name: name, Kind: kind, Err: cause}
 }

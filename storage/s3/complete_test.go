@@ -304,9 +304,8 @@ func TestBeginRefusesTokens(t *testing.T) {
 func TestOpenChecksRange(t *testing.T) {
 	modified := time.Now().UTC().Format(http.TimeFormat)
 	for name, header := range map[string]http.Header{
-		"ignored range": {"Last-Modified": {modified}},
-		"other range":   {"Last-Modified": {modified}, "Content-Range": {"bytes 3-4/5"}},
-		"no total":      {"Last-Modified": {modified}, "Content-Range": {"bytes 2-4/*"}},
+		"other range": {"Last-Modified": {modified}, "Content-Range": {"bytes 3-4/5"}},
+		"no total":    {"Last-Modified": {modified}, "Content-Range": {"bytes 2-4/*"}},
 	} {
 		f := s3test.NewFake(t)
 		os := openObjects(t, s3.Config{Endpoint: f.Endpoint})

@@ -43,7 +43,7 @@ type Objects struct {
 	noChecksums atomic.Bool
 	// noChecksumMode is set when the server has refused to return checksums.
 	noChecksumMode atomic.Bool
-	// conditional is set when the server has shown that it supports conditional writes.
+	// conditional is set when the server has shown that it accepts conditional writes.
 	conditional atomic.Bool
 	// layouts helps ListParts to place parts.
 	layouts layouts

@@ -84,13 +84,45 @@ func (s *Objects) get(ctx context.Context, name, bucket, key string, offset int6
 	}
 	stream := &stream{body: body, ctx: ctx, cancel: cancel, stallTimer: stallTimer, name: name}
 	info := objectInfo(found)
-	if offset > 0 {
-		if info.Size, err = rangeTotal(header.Get("Content-Range"), offset); err != nil {
-			stream.Close() //nolint:errcheck // the answer is of no use
-			return nil, storage.ObjectInfo{}, &storage.Error{Op: op, Name: name, Kind: storage.ErrUnavailable, Err: err}
-		}
+	if info.Size, err = s.position(stream, info, header.Get("Content-Range"), offset); err != nil {
+		_ = stream.Close() // the response is of no use
+		return nil, storage.ObjectInfo{}, err
 	}
 	return stream, info, nil
+}
+
+// position prepares the body of a response to be read from offset to the end of the object, and
+// returns the size of the object.
+func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange string, offset int64) (size int64, err error) {
+	unusable := func(err error) error {
+		return &storage.Error{Op: "open", Name: body.name, Kind: storage.ErrUnavailable, Err: err}
+	}
+	if contentRange != "" {
+		if size, err = rangeTotal(contentRange, offset); err != nil {
+			return 0, unusable(err)
+		}
+		body.left = size - offset
+		return size, nil
+	}
+	if size = info.Size; size < 0 { // a chunked response
+		now, err := s.Stat(body.ctx, body.name)
+		if err != nil {
+			return 0, err
+		}
+		if size = now.Size; size < 0 || now.ETag != info.ETag || !now.ModTime.Equal(info.ModTime) {
+			return 0, unusable(errors.New("the server does not report the size of the object"))
+		}
+	}
+	if size < offset {
+		return 0, invalid("open", body.name, "offset is after the end")
+	}
+	// The response is the whole object, also if the server was asked for a range.
+	body.left = size
+	if size == 0 {
+		return 0, body.checkEnd()
+	}
+	_, err = io.CopyN(io.Discard, body, offset)
+	return size, err
 }
 
 // rangeTotal reads the object's size from a Content-Range (RFC 9110, section
@@ -105,28 +137,70 @@ func rangeTotal(header string, offset int64) (int64, error) {
 	return size, nil
 }
 
-// stream is an object's body that fails if it stalls.
+// stream is an object's body that fails if it stalls or has another length than the object.
 type stream struct {
 	body       io.ReadCloser
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
 	stallTimer *time.Timer
 	name       string
+	// left is the number of bytes up to the end of the object.
+	left int64
 }
 
-// Read returns all errors but io.EOF as *storage.Error. Only the time spent in Read counts as a
-// stall.
+// Read returns all errors but io.EOF as *storage.Error. It withholds the last bytes unless the body
+// ends where the object does.
 func (s *stream) Read(p []byte) (int, error) {
+	if s.left == 0 {
+		return 0, io.EOF
+	}
+	n, err := s.read(p[:min(int64(len(p)), s.left)])
+	switch ended := errors.Is(err, io.EOF); {
+	case err != nil && !ended:
+		if int64(n) == s.left {
+			n = 0
+		}
+	case int64(n) < s.left && ended:
+		err = s.failure(io.ErrUnexpectedEOF)
+	case int64(n) == s.left && !ended:
+		if err := s.checkEnd(); err != nil {
+			return 0, err
+		}
+	}
+	s.left -= int64(n)
+	return n, err
+}
+
+// checkEnd fails unless the body has no more bytes.
+func (s *stream) checkEnd() error {
+	for {
+		switch n, err := s.read(make([]byte, 1)); {
+		case n > 0:
+			return s.failure(errors.New("the response is longer than the object"))
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		}
+	}
+}
+
+// read reads from the body. Only the time spent here counts as a stall.
+func (s *stream) read(p []byte) (int, error) {
 	s.stallTimer.Reset(readStall)
 	n, err := s.body.Read(p)
 	s.stallTimer.Stop()
 	if err == nil || errors.Is(err, io.EOF) {
 		return n, err
 	}
+	return n, s.failure(err)
+}
+
+func (s *stream) failure(err error) error {
 	if cause := context.Cause(s.ctx); cause != nil {
 		err = cause
 	}
-	return n, &storage.Error{Op: "read", Name: s.name, Kind: storage.ErrUnavailable, Err: err}
+	return &storage.Error{Op: "read", Name: s.name, Kind: storage.ErrUnavailable, Err: err}
 }
 
 // Close ends the request.

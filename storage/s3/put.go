@@ -36,7 +36,11 @@ func (s *Objects) Put(ctx context.Context, name string, content []byte, opts sto
 	var info storage.ObjectInfo
 	unknown := false // whether an attempt may have succeeded
 	err = retry(ctx, func() error {
-		etag, err := s.putObject(ctx, bucket, key, content, opts)
+		var etag string
+		err := s.checkAbsent(ctx, op, name, opts)
+		if err == nil {
+			etag, err = s.putObject(ctx, bucket, key, content, opts)
+		}
 		if err == nil {
 			info = storage.ObjectInfo{Size: opts.Size, ETag: etag, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}
 			return nil
