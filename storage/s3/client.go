@@ -25,9 +25,9 @@ func newCore(cfg Config) (*minio.Core, error) {
 	if cfg.WrapTransport != nil {
 		transport = cfg.WrapTransport(transport)
 	}
-	creds, search := credentials.NewStaticV4(cfg.Keys.ID, cfg.Keys.Secret, cfg.Keys.Session), &aws.SearchError{}
+	creds := credentials.NewStaticV4(cfg.Keys.ID, cfg.Keys.Secret, cfg.Keys.Session)
 	if cfg.Keys.ID == "" {
-		creds = aws.NewCredentials(aws.Server{Endpoint: cfg.Endpoint, Region: cfg.Region, Profile: cfg.profile, RootCAs: cfg.RootCAs}, search)
+		creds = aws.NewCache(cfg.find, aws.Server{Endpoint: cfg.Endpoint, Region: cfg.Region})
 	}
 	core, err := minio.NewCore(endpoint.Host, &minio.Options{
 		Creds:        creds,
@@ -35,8 +35,8 @@ func newCore(cfg Config) (*minio.Core, error) {
 		Region:       cfg.Region,
 		BucketLookup: lookups[cfg.Addressing],
 		MaxRetries:   1,
-		Transport: exchangeTransport{search, &aws.Transport{
-			Base: transport, Credentials: creds, Path: strings.TrimSuffix(endpoint.Path, "/"), Region: cfg.Region,
+		Transport: exchangeTransport{&aws.Transport{
+			Base: transport, Credentials: creds, Renewable: cfg.Keys.ID == "", Path: strings.TrimSuffix(endpoint.Path, "/"), Region: cfg.Region,
 		}},
 	})
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
+	"golang.org/x/net/http/httpproxy"
 
 	"godwit/storage"
 	"godwit/storage/s3/aws"
@@ -45,8 +46,9 @@ type Config struct {
 	Reserved func(name string) bool
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
-	// profile is set by WithEnvironment.
-	profile aws.Profile
+	// proxy and find are set by WithSettings.
+	proxy httpproxy.Config
+	find  aws.Finder
 }
 
 // Addressing is a way to name the bucket in a request.
@@ -81,21 +83,25 @@ func (Keys) LogValue() slog.Value { return slog.StringValue("[keys]") }
 // WithEnvironment fills in missing settings as the AWS command line does: from the variables
 // AWS_*, then from the profile in ~/.aws/config and ~/.aws/credentials.
 func (c Config) WithEnvironment() (Config, error) {
-	p, err := aws.LoadProfile()
+	settings, err := aws.LoadSettings()
 	if err != nil {
 		return c, invalid("open", "AWS settings", err.Error())
 	}
-	if c.Endpoint == "" {
-		c.Endpoint = p.Endpoint("s3", "S3")
-	}
-	c.Region = cmp.Or(c.Region, p.Region())
-	c.Addressing = cmp.Or(c.Addressing, Addressing(p.Addressing()))
-	if c.RootCAs == nil {
-		if c.RootCAs, err = p.Authorities(); err != nil {
-			return c, invalid("open", "AWS_CA_BUNDLE", err.Error())
+	return c.WithSettings(settings, aws.Find)
+}
+
+// WithSettings fills in missing settings from those of a process, whose credentials find returns.
+func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, error) {
+	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
+	c.Region = cmp.Or(c.Region, settings.Region)
+	c.Addressing = cmp.Or(c.Addressing, Addressing(settings.Addressing))
+	c.proxy, c.find = settings.Proxy, find
+	if c.RootCAs == nil && settings.CABundle != nil {
+		c.RootCAs = x509.NewCertPool()
+		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {
+			return c, invalid("open", "AWS_CA_BUNDLE", "holds no certificate")
 		}
 	}
-	c.profile = p
 	return c, nil
 }
 
@@ -106,6 +112,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Region == "" {
 		c.Region = DefaultRegion
+	}
+	if c.find == nil {
+		c.find = aws.Find
 	}
 	c.Prefix = strings.Trim(c.Prefix, "/")
 	return c

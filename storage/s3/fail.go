@@ -12,6 +12,7 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/s3/answers"
+	"godwit/storage/s3/aws"
 )
 
 // fail turns what minio-go returned into a storage error. It must see err as
@@ -21,6 +22,13 @@ func (t *exchange) fail(op, name string, n answers.RequestKind, err error) error
 	r := answers.Reply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}
 	if resp.StatusCode == 0 && resp.Code == "" {
 		cause := t.cause(err)
+		if missing := (*aws.CredentialsError)(nil); errors.As(cause, &missing) {
+			kind := storage.ErrDenied
+			if missing.Temporary {
+				kind = storage.ErrUnavailable
+			}
+			return &storage.Error{Op: op, Name: name, Kind: kind, Err: missing}
+		}
 		if wrong := configError(cause); wrong != nil {
 			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong}
 		}

@@ -87,8 +87,8 @@ func TestSettingsAreThoseOfTheCommandLine(t *testing.T) {
 
 func TestSettingsThatAreWrong(t *testing.T) {
 	for name, env := range map[string]map[string]string{
-		"profile":     {"AWS_PROFILE": "none"},
-		"authorities": {"AWS_CA_BUNDLE": "/nowhere.pem"},
+		"profile":   {"AWS_PROFILE": "none"},
+		"CA bundle": {"AWS_CA_BUNDLE": "/nowhere.pem"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			setAWS(t, env, awsConfig, "")
@@ -136,7 +136,7 @@ func TestCredentialsAreReadAgain(t *testing.T) {
 	})
 	for content, want := range map[string]string{
 		"":                                    "no credentials were found in the AWS settings",
-		"[default]\naws_access_key_id = half": "aws_secret_access_key must both be set",
+		"[default]\naws_access_key_id = half": "partial credentials",
 	} {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

@@ -13,8 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/net/http/httpproxy"
-
 	"godwit/storage/s3/aws"
 )
 
@@ -41,7 +39,7 @@ const (
 func newTransport(cfg Config) *http.Transport {
 	var proxy func(*http.Request) (*url.URL, error)
 	if aws.IsAWS(cfg.Endpoint) {
-		choose := httpproxy.FromEnvironment().ProxyFunc()
+		choose := cfg.proxy.ProxyFunc()
 		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
 	}
 	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: dialTimeout}
@@ -196,11 +194,7 @@ func (t *exchange) reader() io.ReadCloser {
 }
 
 // exchangeTransport applies exchanges to requests.
-type exchangeTransport struct {
-	// search is why there are no credentials.
-	search *aws.SearchError
-	next   *aws.Transport
-}
+type exchangeTransport struct{ next *aws.Transport }
 
 func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	t, _ := req.Context().Value(exchangeKey{}).(*exchange)
@@ -223,7 +217,7 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
 	if t.unsigned = ""; req.Header.Get("Authorization") == "" {
-		t.unsigned = rt.search.Text()
+		t.unsigned = "no credentials were found in the AWS settings"
 	}
 	start := time.Now()
 	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0)

@@ -2,126 +2,173 @@ package aws
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
+	"context"
 	"errors"
-	"io/fs"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
-	"github.com/minio/minio-go/v7/pkg/credentials"
+	sdk "github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/smithy-go/logging"
 )
 
-// metadataTimeout bounds one question for credentials.
-const metadataTimeout = 5 * time.Second
+// Timeouts of one request for credentials. The metadata service is on the machine itself, if there
+// is one.
+const (
+	serviceTimeout  = 10 * time.Second
+	metadataTimeout = time.Second
+)
 
-// Server is a store for which credentials are needed.
-type Server struct {
-	Endpoint, Region string
-	Profile          Profile
-	// RootCAs replace the system's roots when not nil.
-	RootCAs *x509.CertPool
+// Server is the S3 server for which credentials are needed.
+type Server struct{ Endpoint, Region string }
+
+// Credentials sign requests. The zero value means that none are configured.
+type Credentials struct {
+	ID, Secret, Session string
+	// Expires is zero for credentials that do not expire.
+	Expires time.Time
 }
 
-// NewCredentials returns the chain of the AWS command line: variables, files, a role for a token,
-// that of the container, that of the machine. Result gets the errors of the search.
-func NewCredentials(cfg Server, result *SearchError) *credentials.Credentials {
-	chain := []credentials.Provider{&credentials.EnvAWS{}}
-	if source := cfg.Profile.get("source_profile"); source != "" && cfg.Profile.get("role_arn") != "" {
-		chain = append(chain, recordingProvider{newAssumedRole(cfg, source), result})
+// CredentialsError reports that the configured source of credentials failed.
+type CredentialsError struct {
+	Message string
+	// Temporary reports whether a later attempt may succeed without the user's help.
+	Temporary bool
+}
+
+func (e *CredentialsError) Error() string { return "cannot get AWS credentials: " + e.Message }
+
+// Finder returns the current credentials for a server. Errors are of type *CredentialsError.
+type Finder func(context.Context, Server) (Credentials, error)
+
+// Find is the [Finder] for the environment of this process. It reads the AWS files on every call.
+// The settings select exactly one source, and a failure of that source is an error.
+func Find(ctx context.Context, server Server) (Credentials, error) {
+	provider, err := selectProvider(ctx, server)
+	if err != nil || provider == nil {
+		return Credentials{}, describe(err)
 	}
-	chain = append(chain, recordingProvider{&credentials.FileAWSCredentials{Profile: cfg.Profile.name}, result})
-	if role := newRoleProvider(cfg); role != nil {
-		chain = append(chain, recordingProvider{role, result})
-	}
-	return credentials.NewChainCredentials(chain)
-}
-
-// SearchError stores the last error of the search for credentials, because a chain of providers
-// continues after errors.
-type SearchError struct{ failed atomic.Pointer[error] }
-
-// Text describes for users what is missing.
-func (s *SearchError) Text() string {
-	const missing = "no credentials were found in the AWS settings"
-	if err := s.failed.Load(); err != nil {
-		return missing + ": " + (*err).Error()
-	}
-	return missing
-}
-
-// recordingProvider stores the errors of a provider, except that a file or profile does not exist.
-type recordingProvider struct {
-	credentials.Provider
-	result *SearchError
-}
-
-// RetrieveWithCredContext implements [credentials.Provider].
-func (h recordingProvider) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
-	keys, err := h.Provider.RetrieveWithCredContext(cc)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !strings.Contains(err.Error(), "does not exist") {
-		h.result.failed.Store(&err)
-	}
-	return keys, err
-}
-
-// newRoleProvider returns the provider of a role's credentials, nil for none. The metadata service
-// of the machine is used only for AWS, and not if AWS_EC2_METADATA_DISABLED forbids it.
-func newRoleProvider(cfg Server) credentials.Provider {
-	role := &credentials.IAM{Client: newCredentialsClient(cfg), Region: cfg.Region}
-	role.EKSIdentity.TokenFile = cfg.Profile.get("web_identity_token_file")
-	role.EKSIdentity.RoleARN = cfg.Profile.get("role_arn")
-	role.EKSIdentity.RoleSessionName = cfg.Profile.get("role_session_name")
-	switch {
-	case cmp.Or(os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), role.EKSIdentity.TokenFile) != "":
-		role.Endpoint = cfg.Profile.Endpoint("sts", "STS")
-	case os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI")+os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "":
-	case strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") || !IsAWS(cfg.Endpoint):
-		return nil
-	default:
-		role.Endpoint = strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
-		role.Client.Transport.(*http.Transport).Proxy = nil // a proxy would return its own credentials
-	}
-	return role
-}
-
-// assumedRole provides the credentials of a role that another profile may assume.
-type assumedRole struct {
-	credentials.STSAssumeRole
-	source credentials.FileAWSCredentials
-}
-
-func newAssumedRole(cfg Server, source string) *assumedRole {
-	a := &assumedRole{source: credentials.FileAWSCredentials{Profile: source}}
-	a.Client = newCredentialsClient(cfg)
-	a.STSEndpoint = cmp.Or(cfg.Profile.Endpoint("sts", "STS"), "https://sts."+cfg.Region+".amazonaws.com")
-	a.Options = credentials.STSAssumeRoleOptions{
-		Location: cfg.Region, RoleARN: cfg.Profile.get("role_arn"), ExternalID: cfg.Profile.get("external_id"),
-		RoleSessionName: cmp.Or(cfg.Profile.get("role_session_name"), "godwit"),
-	}
-	return a
-}
-
-// RetrieveWithCredContext implements [credentials.Provider].
-func (a *assumedRole) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
-	keys, err := a.source.RetrieveWithCredContext(cc)
+	found, err := provider.Retrieve(ctx)
 	if err != nil {
-		return keys, err
+		if isInstanceRole(provider) && meansNoRole(err) {
+			return Credentials{}, nil
+		}
+		return Credentials{}, describe(err)
 	}
-	a.Options.AccessKey, a.Options.SecretKey, a.Options.SessionToken = keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken
-	return a.STSAssumeRole.RetrieveWithCredContext(cc)
+	return Credentials{ID: found.AccessKeyID, Secret: found.SecretAccessKey, Session: found.SessionToken, Expires: found.Expires}, nil
 }
 
-// newCredentialsClient returns the client that asks for credentials.
-func newCredentialsClient(cfg Server) *http.Client {
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: cfg.RootCAs}
-	return &http.Client{Timeout: metadataTimeout, Transport: transport}
+// selectProvider returns the source of credentials that the settings name, or nil.
+func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider, error) {
+	p, err := loadProfile()
+	if err != nil {
+		return nil, err
+	}
+	env, err := config.NewEnvConfig()
+	if err != nil {
+		return nil, err
+	}
+	// The keys in the environment take precedence, unless they are only the way to the profile's role.
+	roleFromEnvironment := p.get("credential_source") == "Environment"
+	switch keys := env.Credentials; {
+	case keys.HasKeys() && !roleFromEnvironment:
+		return sdk.CredentialsProviderFunc(func(context.Context) (sdk.Credentials, error) { return keys, nil }), nil
+	case !keys.HasKeys() && (roleFromEnvironment || os.Getenv("AWS_ACCESS_KEY_ID") != ""):
+		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must both be set")
+	}
+	options := loadOptions(p, server)
+	if roleFromEnvironment {
+		options = append(options, config.WithSharedConfigProfile(p.name))
+	}
+	cfg, err := config.LoadDefaultConfig(ctx, options...)
+	switch {
+	case err != nil:
+		return nil, err
+	case sdk.IsCredentialsProvider(cfg.Credentials, (*processcreds.Provider)(nil)) && p.raw("credential_process") != "":
+		// The SDK removes quotes from both ends of a value, which breaks a quoted path.
+		return processcreds.NewProvider(p.raw("credential_process")), nil
+	case !isInstanceRole(cfg.Credentials):
+	case p.get("aws_access_key_id")+p.get("aws_secret_access_key") != "":
+		return nil, errors.New("aws_access_key_id and aws_secret_access_key must both be set in profile " + p.name)
+	case env.EC2IMDSClientEnableState == imds.ClientDisabled || !IsAWS(server.Endpoint):
+		return nil, nil
+	}
+	return cfg.Credentials, nil
+}
+
+func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
+	// A proxy would return the credentials of its own machine.
+	direct := awshttp.NewBuildableClient().WithTimeout(metadataTimeout).WithTransportOptions(func(t *http.Transport) { t.Proxy = nil })
+	metadata := imds.New(imds.Options{
+		HTTPClient: direct, Retryer: sdk.NopRetryer{}, Logger: logging.Nop{},
+		Endpoint: cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), p.get("ec2_metadata_service_endpoint")),
+	})
+	return []func(*config.LoadOptions) error{
+		config.WithSharedConfigFiles([]string{configFile()}),
+		config.WithSharedCredentialsFiles([]string{credentialsFile()}),
+		config.WithRegion(server.Region),
+		config.WithLogger(logging.Nop{}),
+		config.WithDefaultsMode(sdk.DefaultsModeLegacy), // "auto" would query the metadata service
+		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(serviceTimeout)),
+		config.WithRetryer(func() sdk.Retryer { return sdk.NopRetryer{} }), // callers retry temporary errors
+		config.WithEC2RoleCredentialOptions(func(o *ec2rolecreds.Options) { o.Client = metadata }),
+		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
+			o.RoleSessionName = cmp.Or(o.RoleSessionName, "godwit")
+			o.Duration = cmp.Or(o.Duration, time.Hour)
+		}),
+	}
+}
+
+// isInstanceRole reports whether a provider is the last resort, which no setting has asked for.
+func isInstanceRole(provider sdk.CredentialsProvider) bool {
+	return sdk.IsCredentialsProvider(provider, (*ec2rolecreds.Provider)(nil))
+}
+
+// meansNoRole reports whether an error of the metadata service means that there is no such service,
+// or that the machine has no role. Other clouds and proxies refuse the request in various ways.
+func meansNoRole(err error) bool {
+	status := statusOf(err)
+	listing := strings.Contains(err.Error(), "no EC2 IMDS role found") || strings.Contains(err.Error(), "empty EC2 IMDS role list")
+	return listing && status < http.StatusInternalServerError && status != http.StatusTooManyRequests
+}
+
+// statusOf returns the HTTP status in an error of the SDK, or 0.
+func statusOf(err error) int {
+	var response interface{ HTTPStatusCode() int }
+	if errors.As(err, &response) {
+		return response.HTTPStatusCode()
+	}
+	return 0
+}
+
+// describe converts an error of the SDK to a *CredentialsError. It returns nil for nil.
+func describe(err error) error {
+	if err == nil {
+		return nil
+	}
+	message := strings.ReplaceAll(strings.Join(strings.Fields(err.Error()), " "), "failed to refresh cached credentials, ", "")
+	// The SDK quotes the output, which may contain keys.
+	if strings.Contains(message, "parse failed of process output") {
+		return &CredentialsError{Message: "the output of credential_process is not valid JSON"}
+	}
+	if strings.Contains(message, "SSO") {
+		message += "; run aws sso login"
+	}
+	var network *net.OpError
+	temporary := errors.As(err, &network) || errors.Is(err, context.DeadlineExceeded) || statusOf(err) == http.StatusTooManyRequests ||
+		retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool()
+	return &CredentialsError{Message: message, Temporary: temporary}
 }
 
 // IsAWS reports whether an endpoint belongs to Amazon.

@@ -4,7 +4,6 @@ package aws
 
 import (
 	"cmp"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,12 +11,56 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/net/http/httpproxy"
 	"gopkg.in/ini.v1"
 )
 
-// Profile is the selected profile of the AWS files, below the variables AWS_*. The zero value is an
+// Settings are the AWS settings of a process, except for its credentials. They can be encoded as
+// JSON.
+type Settings struct {
+	// Endpoint, Region and Addressing are "" if they are not set.
+	Endpoint, Region, Addressing string
+	// CABundle holds the PEM certificates that replace those of the system, if any.
+	CABundle []byte
+	// Proxy is for requests to AWS.
+	Proxy httpproxy.Config
+	// Identity differs between settings that may lead to different credentials. It holds no secret.
+	Identity string
+}
+
+// LoadSettings reads the environment and the AWS files. It runs no program and sends no request.
+func LoadSettings() (Settings, error) {
+	p, err := loadProfile()
+	if err != nil {
+		return Settings{}, err
+	}
+	s := Settings{
+		Endpoint:   p.endpoint(),
+		Region:     cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), p.get("region")),
+		Addressing: nested(p.sections, "s3", "addressing_style"),
+		Proxy:      *httpproxy.FromEnvironment(),
+		Identity:   p.name,
+	}
+	for _, name := range []string{
+		"HOME", "AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_ROLE_ARN",
+		"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+	} {
+		s.Identity += "\n" + os.Getenv(name)
+	}
+	if path := cmp.Or(os.Getenv("AWS_CA_BUNDLE"), p.get("ca_bundle")); path != "" {
+		if s.CABundle, err = os.ReadFile(path); err != nil {
+			return Settings{}, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
+		}
+		if len(s.CABundle) == 0 {
+			return Settings{}, fmt.Errorf("AWS_CA_BUNDLE: %s is empty", path)
+		}
+	}
+	return s, nil
+}
+
+// profile is the selected profile of the AWS files, below the variables AWS_*. The zero value is an
 // empty one.
-type Profile struct {
+type profile struct {
 	name string
 	// config is the whole file, for the sections that a profile names; sections are
 	// those of the profile, the one that counts most first.
@@ -25,17 +68,17 @@ type Profile struct {
 	sections []*ini.Section
 }
 
-// LoadProfile reads the profile that AWS_PROFILE names. One that does not exist is an
+// loadProfile reads the profile that AWS_PROFILE names. One that does not exist is an
 // error only where credentials must come from it.
-func LoadProfile() (Profile, error) {
+func loadProfile() (profile, error) {
 	chosen := cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"))
-	p := Profile{name: cmp.Or(chosen, "default")}
-	credentials, err := loadFile("AWS_SHARED_CREDENTIALS_FILE", "credentials")
+	p := profile{name: cmp.Or(chosen, "default")}
+	credentials, err := loadFile(credentialsFile())
 	if err != nil {
-		return Profile{}, err
+		return profile{}, err
 	}
-	if p.config, err = loadFile("AWS_CONFIG_FILE", "config"); err != nil {
-		return Profile{}, err
+	if p.config, err = loadFile(configFile()); err != nil {
+		return profile{}, err
 	}
 	section, err := credentials.GetSection(p.name)
 	if err == nil {
@@ -47,57 +90,45 @@ func LoadProfile() (Profile, error) {
 		}
 	}
 	if len(p.sections) == 0 && chosen != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "" {
-		return Profile{}, fmt.Errorf("AWS_PROFILE names %q, and there is no such profile in the AWS files", chosen)
+		return profile{}, fmt.Errorf("AWS_PROFILE names %q, and there is no such profile in the AWS files", chosen)
 	}
 	return p, nil
 }
 
-// loadFile reads one of the AWS files; one that is missing is empty.
-func loadFile(variable, name string) (*ini.File, error) {
-	path := os.Getenv(variable)
-	if path == "" {
-		home, err := os.UserHomeDir()
-		if err != nil {
-			return ini.Empty(), nil //nolint:nilerr // who has no home has no settings there
-		}
-		path = filepath.Join(home, ".aws", name)
+func configFile() string      { return filePath("AWS_CONFIG_FILE", "config") }
+func credentialsFile() string { return filePath("AWS_SHARED_CREDENTIALS_FILE", "credentials") }
+
+// filePath returns the path of an AWS file, or "" if there is no home folder to look in.
+func filePath(variable, name string) string {
+	if path := os.Getenv(variable); path != "" {
+		return path
 	}
-	file, err := ini.LoadSources(ini.LoadOptions{AllowNestedValues: true, SkipUnrecognizableLines: true}, path)
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(home, ".aws", name)
+}
+
+// loadFile reads one of the AWS files. A missing file is empty.
+func loadFile(path string) (*ini.File, error) {
+	file, err := ini.LoadSources(ini.LoadOptions{
+		AllowNestedValues: true, SkipUnrecognizableLines: true, InsensitiveKeys: true,
+		SpaceBeforeInlineComment: true, PreserveSurroundedQuote: true, IgnoreContinuation: true,
+	}, path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return ini.Empty(), nil
 	}
 	return file, err
 }
 
-// Region returns the region that is set, or "".
-func (p Profile) Region() string {
-	return cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), p.get("region"))
-}
+// get returns a setting without quotes, or "".
+func (p profile) get(key string) string { return strings.Trim(p.raw(key), `"'`) }
 
-// Addressing returns how requests to S3 name the bucket, or "".
-func (p Profile) Addressing() string { return nested(p.sections, "s3", "addressing_style") }
-
-// Authorities returns the certificates that replace the system's, or nil.
-func (p Profile) Authorities() (*x509.CertPool, error) {
-	path := cmp.Or(os.Getenv("AWS_CA_BUNDLE"), p.get("ca_bundle"))
-	if path == "" {
-		return nil, nil
-	}
-	pem, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s holds no certificate", path)
-	}
-	return pool, nil
-}
-
-// get returns a setting, or "".
-func (p Profile) get(key string) string {
+// raw returns a setting as it is written, or "".
+func (p profile) raw(key string) string {
 	for _, s := range p.sections {
-		if value := s.Key(key).String(); value != "" {
+		if value := s.Key(key).Value(); value != "" {
 			return value
 		}
 	}
@@ -116,17 +147,17 @@ func nested(sections []*ini.Section, key, name string) string {
 	return ""
 }
 
-// Endpoint returns where a service is, or "": the more special setting counts, and a
-// variable more than a file ("Service-specific endpoints", AWS SDKs Reference Guide).
-func (p Profile) Endpoint(service, suffix string) string {
+// endpoint returns the URL of the S3 server, or "". The setting for the service takes precedence over
+// the general one, and a variable over a file ("Service-specific endpoints", AWS SDKs Reference Guide).
+func (p profile) endpoint() string {
 	if strings.EqualFold(cmp.Or(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), p.get("ignore_configured_endpoint_urls")), "true") {
 		return ""
 	}
 	special := ""
 	if name := p.get("services"); name != "" {
 		if section, err := p.config.GetSection("services " + name); err == nil {
-			special = nested([]*ini.Section{section}, service, "endpoint_url")
+			special = nested([]*ini.Section{section}, "s3", "endpoint_url")
 		}
 	}
-	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_"+suffix), os.Getenv("AWS_ENDPOINT_URL"), special, p.get("endpoint_url"))
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), special, p.get("endpoint_url"))
 }

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/signer"
@@ -16,6 +18,9 @@ import (
 
 // CodeExpired is the error code for credentials that have expired.
 const CodeExpired = "ExpiredToken"
+
+// searchInterval is the least time between two searches for credentials that do not exist.
+const searchInterval = time.Minute
 
 // maxRefusal is how many bytes of an error response are read.
 const maxRefusal = 64 << 10
@@ -26,11 +31,16 @@ const maxRefusal = 64 << 10
 type Transport struct {
 	Base        http.RoundTripper
 	Credentials *credentials.Credentials
+	// Renewable reports whether Credentials may change.
+	Renewable bool
 	// Path is that of the endpoint, without a slash at its end.
 	Path string
 	// Region is the one that minio-go signs for; regions are others, by bucket.
 	Region  string
 	regions sync.Map
+	// firstRefused is when the first unsigned request was refused since credentials were last looked
+	// for; nil if none was.
+	firstRefused atomic.Pointer[time.Time]
 }
 
 // Send sends a request for a bucket, and repeats it after a wrong region or expired credentials,
@@ -46,7 +56,7 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 		return nil, err
 	}
 	switch code, named := refusalReason(resp); {
-	case strings.HasPrefix(code, CodeExpired):
+	case t.needsCredentials(req, resp, code):
 		t.Credentials.Expire()
 		changed = true
 	case named != "" && named != region:
@@ -57,6 +67,18 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 	}
 	resp.Body.Close()
 	return t.sendTo(req, region, changed)
+}
+
+// needsCredentials reports whether a response is a reason to look for credentials again: those in
+// use have expired or were replaced, or there were none and that has been a problem for a while.
+func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
+	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
+		return strings.HasPrefix(code, CodeExpired) || code == "InvalidAccessKeyId" && t.Renewable
+	}
+	now := time.Now()
+	t.firstRefused.CompareAndSwap(nil, &now)
+	first := t.firstRefused.Load()
+	return first != nil && now.Sub(*first) >= searchInterval && t.firstRefused.CompareAndSwap(first, nil)
 }
 
 func (t *Transport) sendTo(original *http.Request, region string, changed bool) (_ *http.Response, err error) {

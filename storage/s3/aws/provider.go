@@ -1,0 +1,66 @@
+package aws
+
+import (
+	"context"
+	"time"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+const (
+	// findTimeout bounds one search for credentials. A credential_process may wait for the user.
+	findTimeout = 90 * time.Second
+	// renewAhead is how long before they expire credentials are renewed at the earliest.
+	renewAhead = 5 * time.Minute
+)
+
+// NewCache returns credentials for minio-go that call find at first use, and again only shortly
+// before they expire or after Expire. The absence of credentials is cached, too.
+func NewCache(find Finder, server Server) *credentials.Credentials {
+	return credentials.New(&provider{find: find, server: server})
+}
+
+// provider adapts a Finder to minio-go, which serializes all calls.
+type provider struct {
+	find   Finder
+	server Server
+	last   Credentials
+	// renewAt is zero if last need not be renewed.
+	renewAt time.Time
+}
+
+// RetrieveWithCredContext implements [credentials.Provider]. It ignores the client and the context
+// of the S3 request: a request through that client would wait for these very credentials.
+func (p *provider) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
+	return p.Retrieve()
+}
+
+// Retrieve implements [credentials.Provider].
+func (p *provider) Retrieve() (credentials.Value, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), findTimeout)
+	defer cancel()
+	early := p.IsExpired()
+	found, err := p.find(ctx, p.server)
+	if err == nil && found.ID == "" && p.last.ID != "" {
+		err = &CredentialsError{Message: "the credentials that were in use are no longer available", Temporary: true}
+	}
+	switch {
+	case err == nil:
+		p.last = found
+	case !early || !time.Now().Before(p.last.Expires):
+		return credentials.Value{}, err
+	}
+	// After a failed renewal the previous credentials serve until they expire.
+	if p.renewAt = p.last.Expires; !p.renewAt.IsZero() {
+		p.renewAt = p.renewAt.Add(-min(renewAhead, time.Until(p.renewAt)/2))
+	}
+	if p.last.ID == "" {
+		return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
+	}
+	return credentials.Value{
+		AccessKeyID: p.last.ID, SecretAccessKey: p.last.Secret, SessionToken: p.last.Session, SignerType: credentials.SignatureV4,
+	}, nil
+}
+
+// IsExpired implements [credentials.Provider].
+func (p *provider) IsExpired() bool { return !p.renewAt.IsZero() && !time.Now().Before(p.renewAt) }

@@ -1,0 +1,47 @@
+package aws
+
+import (
+	"context"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCredentialsServeUntilTheyExpire(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		calls, found := 0, Credentials{ID: "id", Secret: "s", Expires: time.Now().Add(time.Hour)}
+		cache := NewCache(func(context.Context, Server) (Credentials, error) {
+			calls++
+			return found, nil
+		}, Server{})
+		for _, step := range []struct {
+			after time.Duration
+			id    string
+			calls int
+		}{{0, "id", 1}, {54 * time.Minute, "id", 1}, {2 * time.Minute, "id", 2}, {time.Second, "id", 2}, {4 * time.Minute, "", 3}} {
+			time.Sleep(step.after)
+			got, err := cache.GetWithContext(nil)
+			if got.AccessKeyID != step.id || (err != nil) != (step.id == "") || calls != step.calls {
+				t.Fatalf("%+v: got %q, %v after %d calls", step, got.AccessKeyID, err, calls)
+			}
+			found = Credentials{} // the source has none from now on
+		}
+	})
+}
+
+func TestMissingCredentialsAreLookedForOnceAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var transport Transport
+		searches := 0
+		for range 100 {
+			if transport.needsCredentials(&http.Request{}, &http.Response{StatusCode: http.StatusForbidden}, "AccessDenied") {
+				searches++
+			}
+			time.Sleep(time.Second)
+		}
+		if searches != 1 {
+			t.Errorf("%d searches in 100 s", searches)
+		}
+	})
+}
