@@ -21,6 +21,8 @@ type answer struct {
 	// If-Range as well.
 	ranged, conditional bool
 	now                 time.Time
+	// resource is what the redirects led to (see content.Validator).
+	resource string
 }
 
 // judge decides whether an answer may be delivered for a request, and as what.
@@ -153,6 +155,7 @@ func response(a *answer) *Response {
 		Length:      content.UnknownSize,
 		ContentType: a.header.Get("Content-Type"),
 	}
+	r.Validator.Resource = a.resource
 	if t, err := http.ParseTime(r.Validator.LastModified); err == nil {
 		r.ModTime = t
 	}

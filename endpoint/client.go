@@ -92,6 +92,7 @@ func begin(req *Request) (hop, *errcode.Error) {
 
 // follow sends a request along a chain of redirects to its answer.
 func (c *Client) follow(ctx context.Context, req *Request, h hop) (*Response, *errcode.Error) {
+	requested := h.url
 	for redirects := 0; ; redirects++ {
 		x, err := c.send(ctx, req, &h)
 		if err != nil {
@@ -99,7 +100,14 @@ func (c *Client) follow(ctx context.Context, req *Request, h hop) (*Response, *e
 		}
 		status := x.Response.StatusCode
 		if !answers.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
-			return c.accept(req, &h, x)
+			resource := resourceOf(requested, h.url)
+			r, e := c.accept(req, &h, x, resource)
+			if e != nil && e.Code == errcode.OtherCopy {
+				if r := c.openEarlierMirror(ctx, req, h); r != nil {
+					return r, nil
+				}
+			}
+			return r, e
 		}
 		x.Discard()
 		if redirects >= c.config.MaxRedirects {
@@ -186,11 +194,11 @@ func (c *Client) setHeaders(r *http.Request, req *Request, h *hop) {
 }
 
 // accept judges the last answer of a chain and takes over its body.
-func (c *Client) accept(req *Request, h *hop, x *network.Exchange) (*Response, *errcode.Error) {
+func (c *Client) accept(req *Request, h *hop, x *network.Exchange, resource string) (*Response, *errcode.Error) {
 	header := x.Response.Header
 	r, e := judge(req, &answer{
 		status: x.Response.StatusCode, header: header, length: x.Response.ContentLength,
-		ranged: !req.Whole, conditional: req.ifRange, now: time.Now(),
+		ranged: !req.Whole, conditional: req.ifRange, now: time.Now(), resource: resource,
 	})
 	if e != nil {
 		if e.Status == 0 {

@@ -41,6 +41,9 @@ func differs(want, got content.Validator) *errcode.Error {
 	case "":
 		return nil
 	case errcode.OtherCopy:
+		if want.OtherResource(got) {
+			return &errcode.Error{Code: errcode.OtherCopy, Message: "the server redirects to another URL than before"}
+		}
 		return &errcode.Error{Code: errcode.OtherCopy, Message: "the answer has another entity tag or encoding than the first one"}
 	}
 	return changed("its validator is another")

@@ -169,7 +169,7 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 	if e.Offset > 0 {
 		req.Size = t.state.Gen.Plan.Size
 	}
-	if e.Offset > 0 && t.state.Spec.SHA256 == "" { // else the digest decides whether the answer belongs to what is stored
+	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
 		req.Validator = t.state.Gen.Validator
 	}
 	body, first := t.storedBody(), t.firstBytes()

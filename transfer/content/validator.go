@@ -19,7 +19,13 @@ type Validator struct {
 	Encoding string
 	// Date is the date of the response from the server; zero if there was none.
 	Date time.Time
+	// Resource identifies what the redirects of a request led to, or is NotRedirected. It is ""
+	// if unknown. Tags and dates tell the versions of one resource apart, and say nothing about two.
+	Resource string
 }
+
+// NotRedirected is the Resource of a response that came from the requested URL.
+const NotRedirected = "."
 
 // strongAge is how much older than its answer a Last-Modified date must be to
 // tell versions apart (RFC 9110, section 8.8.2.2): two changes within a second
@@ -34,7 +40,7 @@ func (v Validator) Empty() bool { return v.ETag == "" && v.LastModified == "" }
 // the dates must agree too. What is absent on one side contradicts nothing:
 // whether answers may be joined at all is for [Validator.Strong] to say.
 func (v Validator) Same(w Validator) bool {
-	if v.Encoding != w.Encoding && !v.Empty() && !w.Empty() {
+	if v.OtherResource(w) || v.Encoding != w.Encoding && !v.Empty() && !w.Empty() {
 		return false
 	}
 	if v.ETag != "" && w.ETag != "" {
@@ -48,15 +54,21 @@ func (v Validator) Same(w Validator) bool {
 	return v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 }
 
-// Change compares the validators of two answers: "" for parts of one version, source.changed for
-// another version, source.other_copy if only the entity tags or encodings differ. Servers behind
-// one name may tag the same content differently, and some make a new tag for every answer.
+// OtherResource reports whether two responses are known to come from different resources.
+func (v Validator) OtherResource(w Validator) bool {
+	return v.Resource != "" && w.Resource != "" && v.Resource != w.Resource
+}
+
+// Change compares the validators of two responses: "" for parts of one version, source.changed for
+// another version, source.other_copy if only the entity tags, encodings or resources differ.
+// Servers behind one name may tag the same content differently or redirect to changing mirrors,
+// and some make a new tag for every response.
 func (v Validator) Change(w Validator) errcode.Code {
 	sameDates := v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 	switch {
 	case v.Same(w):
 		return ""
-	case sameDates && (v.ETag != "" && w.ETag != "" || v.Encoding != w.Encoding):
+	case sameDates && (v.ETag != "" && w.ETag != "" || v.Encoding != w.Encoding || v.OtherResource(w)):
 		return errcode.OtherCopy
 	}
 	return errcode.SourceChanged

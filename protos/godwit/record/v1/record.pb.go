@@ -2397,6 +2397,8 @@ type Generation struct {
 	ServerChecksum string `protobuf:"bytes,18,opt,name=server_checksum,json=serverChecksum,proto3" json:"server_checksum,omitempty"`
 	// Some bytes were taken from another transfer.
 	Copied bool `protobuf:"varint,19,opt,name=copied,proto3" json:"copied,omitempty"`
+	// What the redirects led to, "." without a redirect; empty if unknown.
+	Resource string `protobuf:"bytes,20,opt,name=resource,proto3" json:"resource,omitempty"`
 	// The entity tag of the published result in its store.
 	Stored string `protobuf:"bytes,21,opt,name=stored,proto3" json:"stored,omitempty"`
 	// Set if the content is a web page where another kind of file is expected.
@@ -2566,6 +2568,13 @@ func (x *Generation) GetCopied() bool {
 		return x.Copied
 	}
 	return false
+}
+
+func (x *Generation) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
 }
 
 func (x *Generation) GetStored() string {
@@ -4592,7 +4601,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05crc64\x18\x05 \x01(\x06R\x05crc64\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xb9\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xd5\x05\n" +
 	"\n" +
 	"Generation\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x12\n" +
@@ -4614,7 +4623,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bencoding\x18\x10 \x01(\tR\bencoding\x12\x14\n" +
 	"\x05mixed\x18\x11 \x01(\bR\x05mixed\x12'\n" +
 	"\x0fserver_checksum\x18\x12 \x01(\tR\x0eserverChecksum\x12\x16\n" +
-	"\x06copied\x18\x13 \x01(\bR\x06copied\x12\x16\n" +
+	"\x06copied\x18\x13 \x01(\bR\x06copied\x12\x1a\n" +
+	"\bresource\x18\x14 \x01(\tR\bresource\x12\x16\n" +
 	"\x06stored\x18\x15 \x01(\tR\x06stored\x121\n" +
 	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarningB\a\n" +
 	"\x05_size\",\n" +
