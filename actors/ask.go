@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -48,11 +49,10 @@ func (s *System) ask(ctx context.Context, to *actor.PID, msg any) (any, error) {
 
 // await is ask for a node that starts: if it fails meanwhile, await returns the reason.
 func (s *System) await(ctx context.Context, to *actor.PID, msg any) error {
-	answered := make(chan error, 1)
-	go func() {
+	answered := panics.Start(ctx, func() error {
 		_, err := s.ask(ctx, to, msg)
-		answered <- err
-	}()
+		return err
+	})
 	select {
 	case err := <-answered:
 		return err

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/message"
 	"godwit/actors/places"
 	"godwit/actors/registry"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -31,13 +32,13 @@ func (s *System) deleteExpired(ctx context.Context) {
 	ids, _ := found.([]string)
 	var all errgroup.Group
 	for _, id := range ids {
-		all.Go(func() error {
+		all.Go(panics.Func(ctx, func() error {
 			if !s.isCompared(ctx, id) {
 				// An error is not worth a message: the next command tries again.
 				_, _ = s.Request(ctx, &message.Command{ID: id, Event: transfer.Purge{EndedBefore: ended}})
 			}
 			return nil
-		})
+		}))
 	}
 	_ = all.Wait()
 }

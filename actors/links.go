@@ -10,6 +10,7 @@ import (
 	"godwit/actors/message"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
@@ -29,10 +30,15 @@ func (s *System) keepLinks() {
 		cancel()
 		<-ended
 	}
-	go func() {
+	// Budgets are not recorded without this goroutine, so its panic stops the node.
+	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
+		e.Log(s.cfg.Logger, "goroutine panicked")
+		s.fail(record.AsError(e))
+	})
+	panics.Go(ctx, func() {
 		defer close(ended)
 		links.SyncAccounts(ctx, s.records, s.cfg.Logger)
-	}()
+	})
 }
 
 // usableNodes returns the number of nodes that may use links.

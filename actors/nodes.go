@@ -9,6 +9,7 @@ import (
 	"godwit/actors/lease"
 	"godwit/actors/record"
 	"godwit/actors/retry"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -38,10 +39,10 @@ func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) {
 	for i, m := range r.topology.Members {
 		out[i].Member = m
 		if m.Serves() {
-			group.Go(func() error {
+			group.Go(panics.Func(ctx, func() error {
 				s.fillStatus(ctx, &out[i])
 				return nil
-			})
+			}))
 		}
 	}
 	_ = group.Wait()

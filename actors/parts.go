@@ -18,6 +18,7 @@ import (
 	"godwit/actors/sets/delivery"
 	"godwit/actors/sets/requests"
 	"godwit/actors/shard"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/task"
 )
@@ -70,7 +71,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.nodes, Serves: s.serves}
 	newScope := func() *scope.Scope {
 		next := lease.NewScope(self.Incarnation)
-		next.Pool = s.pool
+		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
 		return next
 	}
 	return &shard.Config{

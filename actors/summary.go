@@ -9,6 +9,7 @@ import (
 	"godwit/actors/rate"
 	"godwit/actors/record"
 	"godwit/actors/registry"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
@@ -41,10 +42,10 @@ func (s *System) Summary(ctx context.Context) (Summary, error) {
 	var group errgroup.Group
 	for i, m := range r.topology.Members {
 		if m.Serves() {
-			group.Go(func() error {
+			group.Go(panics.Func(ctx, func() error {
 				results[i], _ = s.statusOf(timeoutCtx, m) // its shards are missing then
 				return nil
-			})
+			}))
 		}
 	}
 	_ = group.Wait()

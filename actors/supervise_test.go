@@ -1,13 +1,18 @@
 package actors_test
 
 import (
+	"context"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/crash"
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -187,4 +192,106 @@ func TestCrashAtTheTop(t *testing.T) {
 			})
 		})
 	}
+}
+
+// panickingSource is a source whose first requests wait for a goroutine that panics. It reports the
+// failure as a network error, as an endpoint does.
+type panickingSource struct {
+	*actorstest.Source
+	// run runs the goroutine and returns the error that the endpoint keeps as the cause.
+	run  func(ctx context.Context) error
+	left atomic.Int32
+}
+
+func (s *panickingSource) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+	if s.left.Add(-1) < 0 {
+		return s.Source.Open(ctx, req)
+	}
+	return nil, &errcode.Error{Code: errcode.Reset, Err: s.run(ctx)}
+}
+
+func firstPanic() error { panic("the first panic") }
+
+// loggedPanics returns the log lines with a stack.
+func (b *bubble) loggedPanics() []string {
+	return slices.DeleteFunc(b.log.all(), func(line string) bool { return !strings.Contains(line, " stack=") })
+}
+
+// TestPanicOfEndpointIsCrash: a panic in a goroutine of an endpoint counts as a crash, not as a
+// network error, whether it reaches the actor through the context or through the error.
+func TestPanicOfEndpointIsCrash(t *testing.T) {
+	for name, run := range map[string]func(context.Context) error{
+		"error is dropped": func(ctx context.Context) error {
+			<-panics.Start(ctx, firstPanic)
+			return nil
+		},
+		"goroutine is shared": func(context.Context) error {
+			return <-panics.Start(panics.WithSupervisor(t.Context(), func(*panics.Error) {}), firstPanic)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 4, func(b *bubble) {
+				const crashes = crash.Limit + 1
+				source := &panickingSource{Source: b.source, run: run}
+				source.left.Store(crashes)
+				b.config = func(c *actors.Config) { c.Source = source }
+				sys := b.node()
+				b.create(sys, b.spec("a"), true)
+				b.code(b.await(sys, "a").State.Err, errcode.Quarantined)
+				logged := b.loggedPanics()
+				if len(logged) != crashes || !strings.Contains(logged[0], "firstPanic") {
+					b.Errorf("%d crashes are logged as %q", crashes, logged)
+				}
+				b.command(sys, "a", transfer.Retry{})
+				b.completed(sys, "a")
+			})
+		})
+	}
+}
+
+// TestPanicOfWorkerKeepsItsStack: the log names the function that panicked, once.
+func TestPanicOfWorkerKeepsItsStack(t *testing.T) {
+	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadFrom, storagetest.OpCommit} {
+		t.Run(string(op), func(t *testing.T) {
+			inBubble(t, 4, func(b *bubble) {
+				var fired atomic.Bool
+				b.hook = func(c storagetest.Call) storagetest.Fault {
+					if c.Op == op && fired.CompareAndSwap(false, true) {
+						_ = firstPanic()
+					}
+					return storagetest.Fault{}
+				}
+				sys := b.node()
+				b.create(sys, b.spec("a"), true)
+				b.completed(sys, "a")
+				if logged := b.loggedPanics(); len(logged) != 1 || !strings.Contains(logged[0], "firstPanic") {
+					b.Errorf("logged %q", logged)
+				}
+			})
+		})
+	}
+}
+
+// TestPanicOfShardWorkFailsOneRequest: a panic while a record is created or read for a request does
+// not stop the node.
+func TestPanicOfShardWorkFailsOneRequest(t *testing.T) {
+	inBubble(t, 4, func(b *bubble) {
+		var broken atomic.Bool
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if broken.Load() && (c.Name == actors.TransferKey("a") || c.Op == storagetest.OpCreate && c.Name == actors.TransferKey("b")) {
+				_ = firstPanic()
+			}
+			return storagetest.Fault{}
+		}
+		sys := b.node()
+		b.create(sys, b.spec("a"), false)
+		broken.Store(true)
+		_, err := sys.Get(b.Context(), "a")
+		b.code(err, errcode.Internal)
+		_, _, err = sys.Create(b.Context(), b.spec("b"), true)
+		b.code(err, errcode.Internal)
+		broken.Store(false)
+		b.command(sys, "a", transfer.Start{})
+		b.completed(sys, "a")
+	})
 }

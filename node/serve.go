@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"godwit/node/config"
 	"godwit/node/ui"
 	"godwit/node/warm"
+	"godwit/panics"
 )
 
 // Limits of the API's connections.
@@ -57,6 +59,7 @@ func (n *Node) openAPI() error {
 		MaxHeaderBytes:    api.MaxHeader,
 		Protocols:         new(http.Protocols),
 		HTTP2:             &http.HTTP2Config{SendPingTimeout: pingAfter},
+		BaseContext:       func(net.Listener) context.Context { return panics.WithLogger(context.Background(), n.cfg.Logger) },
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
 	}
 	n.server.Protocols.SetHTTP1(true)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"godwit/panics"
 	"godwit/transfer/request"
 )
 
@@ -70,7 +71,7 @@ func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s
 	alone, block := now.Before(f.fallbackUntil), max(minChunk, rate/10)
 	if !alone && !f.requesting && f.tokens < float64(block)/2 {
 		f.requesting = true
-		go p.ask(s, d, block)
+		panics.Go(context.Background(), func() { p.ask(s, d, block) })
 	}
 	room := f.tokens
 	f.mu.Unlock()
@@ -86,7 +87,7 @@ func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s
 func (p *linkState) ask(s *Sharing, d request.Direction, n int64) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	err := s.Ask(ctx, p.Name, d, n)
+	err := panics.Call(ctx, func() error { return s.Ask(ctx, p.Name, d, n) })
 	f := p.limiter(d)
 	f.mu.Lock()
 	defer f.mu.Unlock()

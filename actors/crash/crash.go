@@ -6,10 +6,11 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/panics"
 )
 
 // Limit is how often in a row an actor may panic before it is given up; Memory is how long
@@ -22,20 +23,23 @@ const (
 // LevelMessage is the level at which messages to actors are logged.
 const LevelMessage = slog.LevelDebug - 4
 
-// Log logs where a panic came from: the runtime only passes its value on. It logs messages
-// too, for those who want to see them.
+// Log logs the first stack of a panic, because the runtime passes on only the value. An actor that
+// receives a *panics.Error from one of its goroutines panics with it. Log also logs all messages
+// at LevelMessage.
 func Log(log *slog.Logger) actor.PropsOption {
 	return actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
 		return func(c actor.ReceiverContext, env *actor.MessageEnvelope) {
 			defer func() {
-				if cause := recover(); cause != nil {
-					log.Error("actor panicked",
-						slog.String("actor", c.Self().Id), slog.String("cause", fmt.Sprint(cause)), slog.String("stack", string(debug.Stack())))
-					panic(cause)
+				if e := panics.Recovered(recover()); e != nil {
+					e.Log(log, "actor panicked", slog.String("actor", c.Self().Id))
+					panic(e)
 				}
 			}()
 			if log.Enabled(context.Background(), LevelMessage) {
 				log.Log(context.Background(), LevelMessage, "message", slog.String("actor", c.Self().Id), slog.String("type", fmt.Sprintf("%T", env.Message)))
+			}
+			if e, ok := env.Message.(*panics.Error); ok {
+				panic(e)
 			}
 			next(c, env)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/storage"
 	"godwit/transfer/remote"
 )
@@ -50,7 +51,7 @@ func (s *session) startWorker(id int, work assignment, resp *endpoint.Response) 
 	w := newWorker(s, id, work, resp)
 	s.workers[id] = w
 	s.lastWorker = max(s.lastWorker, id)
-	go w.work()
+	panics.Go(s.run.ctx, w.work)
 }
 
 // assign returns the assignment for a run of parts. It ends before the next part with stored

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -90,7 +91,7 @@ func (d *directReaders) reader(ctx context.Context, name string) *directReader {
 	}
 	r := &directReader{}
 	r.ctx, r.leave = context.WithCancel(ctx)
-	r.timer = time.AfterFunc(readerTimeout, func() { d.left(name) })
+	r.timer = time.AfterFunc(readerTimeout, panics.Guard(ctx, func() { d.left(name) }))
 	d.readers[name] = r
 	return r
 }
@@ -125,11 +126,11 @@ func (d *directReaders) end() {
 }
 
 // begin starts work that end waits for; false after end was called.
-func (d *directReaders) begin(work func()) bool {
+func (d *directReaders) begin(ctx context.Context, work func()) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.ended {
-		d.working.Go(work)
+		d.working.Go(panics.Guard(ctx, work))
 	}
 	return !d.ended
 }
@@ -173,7 +174,7 @@ func (r *directReader) ask(s *session, w ReadRequest) bool {
 	chunks := make(chan chunk, chunksAhead)
 	r.chunks, r.next, r.stop = chunks, w.Offset, stop
 	length := min(max(w.Ahead, minRequest), s.Gen.Plan.Size-w.Offset)
-	return s.direct.begin(func() {
+	return s.direct.begin(ctx, func() {
 		defer stop()
 		defer close(chunks)
 		s.streamDirect(ctx, w.Offset, length, chunks)
@@ -197,7 +198,7 @@ func (s *session) streamDirect(ctx context.Context, offset, length int64, chunks
 		}
 	}
 	defer func() {
-		if cause := recover(); cause != nil {
+		if cause := panics.Recovered(recover()); cause != nil {
 			send(panicked{cause})
 		}
 	}()

@@ -3,6 +3,7 @@ package fetch
 import (
 	"errors"
 
+	"godwit/panics"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
@@ -35,6 +36,7 @@ func (h *hasher) add(offset int64, data []byte) (state []byte, done int64) {
 
 // asError returns an error of a source as one with a code.
 func asError(err error) *errcode.Error {
+	panics.Raise(err) // a panic is not a lost connection
 	var te *errcode.Error
 	if errors.As(err, &te) {
 		return te

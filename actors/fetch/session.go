@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -137,21 +138,21 @@ type (
 		hashedSize int64
 		err        error
 		background bool
-		cause      any // of a panic
+		cause      *panics.Error
 	}
 	// finished reports that a worker has ended, with the error of its source or its store, if any.
 	finished struct {
 		worker   *worker
 		err      *errcode.Error
 		storeErr error
-		cause    any // of a panic
+		cause    *panics.Error
 	}
 	// streamEnded has the size of a stream of unknown length.
 	streamEnded struct{ size int64 }
 	// changed reports that the content at the origin has changed.
 	changed struct{ err *errcode.Error }
 	// panicked is a panic of another goroutine.
-	panicked struct{ cause any }
+	panicked struct{ cause *panics.Error }
 )
 
 // assignment is what a worker must fetch, and the answer to advance.

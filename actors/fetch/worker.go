@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/storage"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -75,13 +76,9 @@ func (w *worker) use(resp *endpoint.Response) {
 // work fetches the run of parts until its end or a failure.
 func (w *worker) work() {
 	end := finished{worker: w}
-	defer func() {
-		if cause := recover(); cause != nil {
-			end.cause = cause
-		}
-		w.closeAnswer()
-		w.messages <- end
-	}()
+	defer func() { w.messages <- end }()
+	defer w.closeAnswer()
+	defer func() { end.cause = panics.Recovered(recover()) }()
 	if end.err = w.checkStart(w.resp); end.err != nil {
 		return
 	}
@@ -298,7 +295,7 @@ func (w *worker) commit(pw storage.PartWriter, offset int64) {
 	}
 	done.background = true
 	w.messages <- committing{}
-	go func() { w.messages <- w.store(pw, done, size) }()
+	panics.Go(w.run.ctx, func() { w.messages <- w.store(pw, done, size) })
 }
 
 // commitBeginning stores the bytes of an incomplete part, and reports whether the worker may
@@ -318,7 +315,7 @@ func (w *worker) store(pw storage.PartWriter, done committed, size int64) (out c
 		ctx = context.WithoutCancel(ctx) // what was received is not lost when the run is stopped
 	}
 	defer func() {
-		out.cause = recover()
+		out.cause = panics.Recovered(recover())
 		w.run.flight.Add(-size)
 		<-w.tokens
 	}()

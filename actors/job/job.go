@@ -272,6 +272,7 @@ func (t *job) onEvent(ctx actor.Context, msg *eventReported) {
 	if msg.run != nil && msg.run != t.run {
 		return
 	}
+	raisePanic(msg.event)
 	t.reportBusyHost(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
 	if _, stored := msg.event.(transfer.PartStored); stored {

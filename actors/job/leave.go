@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/message"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 )
 
@@ -36,10 +37,10 @@ func (t *job) finishParts(ctx actor.Context, grace time.Duration) {
 	run := t.run
 	t.Go(ctx, func(c context.Context) any {
 		finished := make(chan struct{})
-		go func() {
+		panics.Go(c, func() {
 			run.Wait()
 			close(finished)
-		}()
+		})
 		timer := time.NewTimer(grace)
 		defer timer.Stop()
 		select {

@@ -7,6 +7,7 @@ import (
 
 	"godwit/actors/admission"
 	"godwit/actors/places"
+	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -17,17 +18,37 @@ import (
 // maxHostBusy is the limit for how long one response may stop all transfers from a host.
 const maxHostBusy = 5 * time.Minute
 
-// reportBusyHost tells other transfers that a host asked for no requests.
-func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
-	var err *errcode.Error
+// serverError returns the error of a failed request to a server, or nil for other events.
+func serverError(ev transfer.Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case transfer.OpenFailed:
-		err = ev.Err
+		return ev.Err
 	case transfer.FetchFailed:
-		err = ev.Err
+		return ev.Err
 	case transfer.SendFailed:
+		return ev.Err
+	}
+	return nil
+}
+
+// raisePanic crashes the actor if an event reports a panic as an error. That is how a panic arrives
+// from a goroutine that several transfers share, which has no transfer's context.
+func raisePanic(ev transfer.Event) {
+	err := serverError(ev)
+	switch ev := ev.(type) {
+	case transfer.StoreFailed:
+		err = ev.Err
+	case transfer.RemoveFailed:
 		err = ev.Err
 	}
+	if err != nil {
+		panics.Raise(err)
+	}
+}
+
+// reportBusyHost tells other transfers that a host asked for no requests.
+func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
+	err := serverError(ev)
 	if err == nil {
 		return
 	}

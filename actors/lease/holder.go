@@ -221,16 +221,16 @@ func (h *holder) renew(ctx actor.Context) {
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
 		return // the first lease replaces that of the last incarnation: one attempt at a time
 	}
-	r, self, root := h.renewal, ctx.Self(), ctx.ActorSystem().Root
+	r := h.renewal
 	r.tried = now
 	r.open++
-	go func() {
-		c, cancel := context.WithTimeout(r.scope, h.cfg.Timeout)
+	r.scope.Go(ctx, func(c context.Context) any {
+		c, cancel := context.WithTimeout(c, h.cfg.Timeout)
 		defer cancel()
 		lease := proto.CloneOf(r.lease)
 		v, crashed, err := h.cfg.write(c, lease, r.last, r.version)
-		root.Send(self, &written{renewal: r, lease: lease, version: v, crashed: crashed, err: err})
-	}()
+		return &written{renewal: r, lease: lease, version: v, crashed: crashed, err: err}
+	})
 }
 
 // endRenewal cancels the renewal in progress.

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/registry"
 	"godwit/actors/retry"
 	"godwit/cluster/placement"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 )
@@ -27,16 +28,16 @@ func askAll[T any](ctx context.Context, l *Lists, what string, here func(context
 	}
 	parts, sets := make([][]T, len(others)+1), make([]listing.ShardSet, len(others)+1)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() (err error) {
+	group.Go(panics.Func(ctx, func() (err error) {
 		parts[len(others)], sets[len(others)], err = here(ctx)
 		return err
-	})
+	}))
 	for i, m := range others {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			// Shards of a node that does not answer are found to be missing below.
 			parts[i], sets[i], _ = there(ctx, m)
 			return nil
-		})
+		}))
 	}
 	if err := group.Wait(); err != nil {
 		return nil, record.AsError(err)

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/registry"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -70,7 +71,7 @@ func (l *Lists) getAll(ctx context.Context, entries []*listing.Entry) ([]*record
 	group, ctx := errgroup.WithContext(ctx)
 	var next atomic.Int64
 	for range min(parallelReads, len(entries)) {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			for i := next.Add(1) - 1; i < int64(len(entries)); i = next.Add(1) - 1 {
 				if out[i] = l.recorded(ctx, entries[i]); out[i] != nil {
 					continue
@@ -83,7 +84,7 @@ func (l *Lists) getAll(ctx context.Context, entries []*listing.Entry) ([]*record
 				}
 			}
 			return nil
-		})
+		}))
 	}
 	return out, group.Wait()
 }

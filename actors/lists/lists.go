@@ -18,6 +18,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
 )
@@ -127,12 +128,12 @@ func (l *Lists) listAll(ctx context.Context, q listing.Query) (all part, _ *errc
 	}
 	parts := make([]part, len(others)+1)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() (err error) {
+	group.Go(panics.Func(ctx, func() (err error) {
 		parts[len(others)], err = l.listHere(ctx, q)
 		return err
-	})
+	}))
 	for i, m := range others {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			var res clusterpb.ListResult
 			if err := l.cfg.Call(ctx, m, KindList, listCall(q), &res); err != nil {
 				return nil // its shards are missing then
@@ -145,7 +146,7 @@ func (l *Lists) listAll(ctx context.Context, q listing.Query) (all part, _ *errc
 				parts[i].snapshots = append(parts[i].snapshots, record.DecodeSnapshot(t, l.cfg.Records.Sealer))
 			}
 			return nil
-		})
+		}))
 	}
 	if err := group.Wait(); err != nil {
 		return all, record.AsError(err)

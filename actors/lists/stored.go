@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/listing"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -32,7 +33,7 @@ func (l *Lists) listStored(ctx context.Context, shards []int, q listing.Query) (
 		group, ctx := errgroup.WithContext(ctx)
 		group.SetLimit(storedReads)
 		for i, id := range some {
-			group.Go(func() error {
+			group.Go(panics.Func(ctx, func() error {
 				snap, err := l.readStored(ctx, id)
 				if err != nil {
 					if err.Code == errcode.NotFound { // it was deleted meanwhile
@@ -44,7 +45,7 @@ func (l *Lists) listStored(ctx context.Context, shards []int, q listing.Query) (
 					found[i] = snap
 				}
 				return nil
-			})
+			}))
 		}
 		if err := group.Wait(); err != nil {
 			return nil, record.AsError(err)
@@ -65,15 +66,19 @@ func (l *Lists) storedIDs(ctx context.Context, shards []int) (ids []string, _ *e
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
 	listings := make(chan map[int][]string)
-	go func() {
+	listed := panics.Start(ctx, func() error {
 		defer close(listings)
 		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]string) { listings <- found })
-	}()
+		return nil
+	})
 	for found := range listings {
 		for _, keys := range found {
 			transfers, _ := record.SplitKeys(keys)
 			ids = append(ids, transfers...)
 		}
+	}
+	if err := <-listed; err != nil {
+		return nil, record.AsError(err)
 	}
 	if ctx.Err() != nil {
 		return nil, record.StoreError(context.Cause(ctx))

@@ -2,13 +2,14 @@ package owner
 
 import (
 	"context"
-	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/message"
 	"godwit/actors/scope"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -60,7 +61,7 @@ type (
 	// crashed is a panic in a goroutine.
 	crashed struct {
 		scope *scope.Scope
-		cause any
+		cause *panics.Error
 	}
 	// Reply answers a request after everything that was pending before it. With Through, the
 	// answer goes through another actor, which has then handled all earlier messages of this one.
@@ -93,7 +94,7 @@ func (a *Actor) Receive(ctx actor.Context) {
 		a.onResult(ctx, msg)
 	case *crashed:
 		if msg.scope == a.Scope {
-			panic(fmt.Sprintf("in a goroutine of %s: %v", ctx.Self().Id, msg.cause))
+			panic(msg.cause)
 		}
 	}
 }
@@ -103,9 +104,22 @@ func (a *Actor) Reload(ctx actor.Context) {
 	if a.Scope != nil {
 		a.Scope.Stop()
 	}
-	a.Scope = a.newScope()
+	a.Scope = supervised(ctx, a.newScope())
 	a.owns, a.awaiting, a.Pending = false, false, nil
 	a.logic.Load(ctx)
+}
+
+// supervised makes the actor the supervisor of all goroutines that run in a new scope, at any
+// depth. A panic ends the scope before its error is returned to any caller, so the actor never
+// receives the error as the result of its work.
+func supervised(ctx actor.Context, s *scope.Scope) *scope.Scope {
+	self, root, log := ctx.Self(), ctx.ActorSystem().Root, ctx.ActorSystem().Logger()
+	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
+		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // here, because the actor may have ended
+		s.Stop()
+		root.Send(self, &crashed{scope: s, cause: e})
+	})
+	return s
 }
 
 // Hold keeps a request until the record is loaded.
@@ -217,16 +231,11 @@ func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 
 func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited bool) {
 	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
-	current.Pool.Schedule(func() {
-		defer func() {
-			if cause := recover(); cause != nil {
-				root.Send(self, &crashed{scope: current, cause: cause})
-			}
-		}()
+	current.Pool.Schedule(panics.Guard(current, func() {
 		if msg := work(current); msg != nil {
 			root.Send(self, &workResult{scope: current, msg: msg, awaited: awaited})
 		}
-	})
+	}))
 }
 
 // Reporter returns a function that passes results from a goroutine to the logic.

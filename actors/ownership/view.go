@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"godwit/cluster/placement"
+	"godwit/panics"
 )
 
 // view returns the current input for Plan. It reads the leases of owners that are not alive
@@ -52,9 +53,9 @@ func serves(t *placement.Topology, o Owner) bool {
 func (k *Keeper) readLeases(ctx context.Context, t *placement.Topology, doubted []Owner) {
 	var all sync.WaitGroup
 	for _, o := range doubted {
-		all.Go(func() {
+		all.Go(panics.Guard(ctx, func() {
 			_ = k.cfg.Nodes.Refresh(ctx, o.Node, t.Member(o.Node) == nil) // after an error the owner counts as alive
-		})
+		}))
 	}
 	all.Wait()
 }
@@ -74,11 +75,11 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 	}
 	for _, member := range t.Others(k.cfg.Self.Node) {
 		if concerned[member.Name] {
-			go func() {
+			panics.Go(ctx, func() {
 				ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 				defer cancel()
 				_ = k.cfg.Hint(ctx, member) // it reads the table soon in any case
-			}()
+			})
 		}
 	}
 }

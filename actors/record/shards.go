@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"golang.org/x/sync/errgroup"
+
+	"godwit/panics"
 )
 
 // parallelLists is how many lists are requested in parallel if there is more than one page.
@@ -27,14 +29,14 @@ func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found ma
 	}
 	var listings errgroup.Group
 	for part := range slices.Chunk(rest, (len(rest)+parallelLists-1)/parallelLists) {
-		listings.Go(func() error {
+		listings.Go(panics.Func(ctx, func() error {
 			for len(part) > 0 {
 				part = page(part)
 			}
 			return nil
-		})
+		}))
 	}
-	_ = listings.Wait()
+	panics.Raise(listings.Wait()) // the only error; the keys are incomplete then
 }
 
 // listShards lists the keys of the first shard, and of those after it that are in the same page;

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"context"
 	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -29,8 +30,11 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 	slices.Sort(shards)
 	r.listings++
 	current, number, self, root := r.lists, r.listings, ctx.Self(), ctx.ActorSystem().Root
-	go r.cfg.Records.EachShard(current, shards, func(found map[int][]string) {
-		root.Send(self, &keysListed{scope: current, number: number, keys: found})
+	current.Go(ctx, func(c context.Context) any {
+		r.cfg.Records.EachShard(c, shards, func(found map[int][]string) {
+			root.Send(self, &keysListed{scope: current, number: number, keys: found})
+		})
+		return nil
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/ownership"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/panics"
 )
 
 type (
@@ -45,7 +46,11 @@ func (r *registry) updateOwnership(ctx actor.Context) {
 	case r.keeper == nil:
 		r.keeper, r.keeping = r.newKeeper(ctx), lease.NewScope(r.self.Incarnation)
 		r.cfg.Owners.SetKeeper(r.keeper)
-		go r.keeper.Run(r.keeping)
+		keeper := r.keeper
+		r.keeping.Go(ctx, func(c context.Context) any {
+			keeper.Run(c)
+			return nil
+		})
 	}
 	r.keeper.SetTopology(r.topology)
 }
@@ -148,13 +153,13 @@ func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.To
 			continue
 		}
 		store, self, root := r.cfg.Records.Records, ctx.Self(), ctx.ActorSystem().Root
-		go func() {
+		panics.Go(context.Background(), func() {
 			c, cancel := context.WithTimeout(context.Background(), leaseTimeout)
 			defer cancel()
 			if lease, _, err := lease.Read(c, store, old.Name); err == nil && lease != nil {
 				root.Send(self, &interrupted{ids: lease.GetRunning()})
 			}
-		}()
+		})
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/panics"
 )
 
 // Scope is the time between an actor's start and its end or restart. It is the context
@@ -28,11 +30,15 @@ func New(parent context.Context) *Scope {
 }
 
 // Go runs work in a goroutine and sends what it returns to the actor, unless that is nil
-// or the scope has ended.
+// or the scope has ended. If work panics, the actor receives the *panics.Error and crashes.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	self, root := ctx.Self(), ctx.ActorSystem().Root
 	s.Pool.Schedule(func() {
-		if msg := work(s); msg != nil && s.Err() == nil {
+		var msg any
+		if err := panics.Call(s, func() error { msg = work(s); return nil }); err != nil {
+			msg = err
+		}
+		if msg != nil && s.Err() == nil {
 			root.Send(self, msg)
 		}
 	})
@@ -42,5 +48,5 @@ func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 // stopped before.
 func SendLater(ctx actor.Context, after time.Duration, msg any) *time.Timer {
 	self, root := ctx.Self(), ctx.ActorSystem().Root
-	return time.AfterFunc(after, func() { root.Send(self, msg) })
+	return time.AfterFunc(after, panics.Guard(context.Background(), func() { root.Send(self, msg) }))
 }

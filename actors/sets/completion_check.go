@@ -66,7 +66,7 @@ func (l *completionLogic) readEnds(ctx context.Context, ids map[string]bool, out
 		gone, unknown bool
 	}
 	ends := make(chan end, len(ids))
-	each(slices.Collect(maps.Keys(ids)), func(id string) {
+	each(ctx, slices.Collect(maps.Keys(ids)), func(id string) {
 		e := end{id: id}
 		rec, err := l.cfg.Records.Read(ctx, id)
 		switch {

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/retry"
 	"godwit/actors/sets/requests"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
@@ -86,7 +87,7 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 		for _, m := range found {
 			known[m.ID] = m.Phase
 		}
-		each(ids, func(id string) {
+		each(c, ids, func(id string) {
 			if phase, ok := known[id]; err == nil && ok && phase != transfer.PhaseIdle {
 				return
 			}
@@ -98,7 +99,7 @@ func (l *completionLogic) startMembers(ctx actor.Context, ids []string) {
 
 func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
 	l.Go(ctx, func(c context.Context) any {
-		each(ids, func(id string) {
+		each(c, ids, func(id string) {
 			_ = l.cfg.command(c, id, transfer.Cancel{By: "completion group " + l.At.ID, Reason: "its deadline has passed"})
 		})
 		return nil
@@ -109,16 +110,16 @@ func (l *completionLogic) cancelMembers(ctx actor.Context, ids []string) {
 const parallelRequests = 16
 
 // each calls do for every id, several at a time.
-func each(ids []string, do func(id string)) {
+func each(ctx context.Context, ids []string, do func(id string)) {
 	var group errgroup.Group
 	group.SetLimit(parallelRequests)
 	for _, id := range ids {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			do(id)
 			return nil
-		})
+		}))
 	}
-	_ = group.Wait()
+	panics.Raise(group.Wait()) // the only error
 }
 
 // submitTask creates the record of a task, and retries until it exists.
@@ -154,7 +155,7 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 	report, id := l.Reporter(ctx), l.At.ID
 	l.Go(ctx, func(c context.Context) any {
-		each(ids, func(member string) {
+		each(c, ids, func(member string) {
 			var ev completion.Event = completion.Adopted{ID: member}
 			err := l.cfg.adopt(c, id, member)
 			if c.Err() != nil {

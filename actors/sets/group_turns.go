@@ -81,7 +81,7 @@ func (l *groupLogic) sendTurns(ctx actor.Context, ids []string, granted bool) {
 	}
 	name, report := l.At.ID, l.Reporter(ctx)
 	l.Go(ctx, func(c context.Context) any {
-		each(ids, func(id string) {
+		each(c, ids, func(id string) {
 			c, cancel := context.WithTimeout(c, requests.AskTimeout)
 			defer cancel()
 			_, err := l.cfg.Cluster.Request(c, &message.TurnRequest{ID: id, Group: name, Granted: granted})

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/sets/delivery"
 	"godwit/actors/sets/requests"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
@@ -213,10 +214,10 @@ func (l *taskLogic) deliver(ctx actor.Context, number int) {
 func (l *taskLogic) reportEnd() {
 	if to, ended := requests.EndOfTask(&l.state); ended != nil {
 		c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), requests.AskTimeout)
-		go func() {
+		panics.Go(c, func() {
 			defer cancel()
 			_ = requests.Ask(c, l.cfg.Cluster, to, message.OpTaskEnded, ended, nil)
-		}()
+		})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/scope"
 	"godwit/actors/sets"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -201,7 +202,7 @@ func (s *shard) superviseEntity(sup actor.Supervisor, child *actor.PID, reason a
 			sup.StopChildren(child)
 			return true
 		}
-		time.AfterFunc(transfer.Backoff(r.crashes, s.cfg.Random()), func() { sup.RestartChildren(child) })
+		time.AfterFunc(transfer.Backoff(r.crashes, s.cfg.Random()), panics.Guard(s.scope, func() { sup.RestartChildren(child) }))
 		return true
 	}
 	return false

@@ -2,7 +2,6 @@ package shard
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/scope"
 	"godwit/actors/sets"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -94,8 +94,9 @@ func (s *shard) readEntry(ctx context.Context, id string) listed {
 // failed transfer.
 func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.Transfer, *errcode.Error)) (l listed) {
 	defer func() {
-		if cause := recover(); cause != nil {
-			l = listed{entry: listing.FaultyEntry(id, record.Quarantined(id, fmt.Errorf("%v", cause)))}
+		if e := panics.Recovered(recover()); e != nil {
+			e.Log(s.cfg.Logger, "reading a record panicked", slog.String("transfer", id))
+			l = listed{entry: listing.FaultyEntry(id, record.Quarantined(id, e))}
 		}
 	}()
 	rec, err := read()
@@ -247,9 +248,9 @@ func (s *shard) publish(t *transferRow) {
 	if !t.entry.Terminal() {
 		return
 	}
-	go func() {
+	panics.Go(s.scope, func() {
 		if res := s.snapshotOf(s.scope, id, ours); res.Err == nil {
 			s.cfg.Publish(id, res.Snapshot)
 		}
-	}()
+	})
 }

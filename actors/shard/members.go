@@ -13,6 +13,7 @@ import (
 	"godwit/actors/scope"
 	"godwit/actors/sets"
 	"godwit/actors/sets/requests"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -61,11 +62,13 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 	t.joining = true
 	id, completion := t.entry.ID, t.entry.CompletionGroup()
 	self, root := ctx.Self(), ctx.ActorSystem().Root
-	go func() {
+	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, requests.AskTimeout)
 		defer cancel()
-		root.Send(self, &joined{id: id, completion: completion, err: requests.Join(c, s.cfg.Sets.Cluster, completion, id)})
-	}()
+		msg := &joined{id: id, completion: completion, err: record.OutcomeUnknown(id)}
+		defer root.Send(self, msg) // after a panic too, so that the join is retried
+		msg.err = requests.Join(c, s.cfg.Sets.Cluster, completion, id)
+	})
 }
 
 // onJoined starts a member, rejects a transfer that the group refused, or tries again if the
@@ -199,7 +202,7 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 // reportToCompletion reports the phase of a member to its completion group. If the message is
 // lost, the group finds it out by itself.
 func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) {
-	go func() {
+	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, requests.AskTimeout)
 		defer cancel()
 		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
@@ -207,5 +210,5 @@ func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) 
 		if err := requests.Ask(c, s.cfg.Sets.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
 			s.cfg.Sets.Reached(sets.PointMemberReported)
 		}
-	}()
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/listing"
 	"godwit/actors/message"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 )
 
@@ -37,7 +38,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 	t.hold(msg, sender)
 	s.scope.Go(ctx, func(c context.Context) any {
 		rec := record.NewTransfer(msg.ID)
-		err := s.write(c, rec, state, 1)
+		err := panics.Call(c, func() error { return s.write(c, rec, state, 1) })
 		rec.Identify(answer.Snapshot)
 		return &recordWritten{id: msg.ID, rec: rec, answer: answer, err: err}
 	})
@@ -173,7 +174,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 		ctx.Send(sender, &message.Result{Snapshot: t.created.Snapshot, WhyQueued: t.whyQueued()})
 	default:
 		root, self, ours, why, ended := ctx.ActorSystem().Root, ctx.Self(), t.otherOwner == nil, t.whyQueued(), t.entry.Terminal()
-		go func() {
+		panics.Go(s.scope, func() {
 			res := s.snapshotOf(s.scope, id, ours)
 			res.WhyQueued = why
 			if res.Err != nil && s.scope.Err() != nil {
@@ -184,7 +185,7 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 				return
 			}
 			root.Send(sender, res)
-		}()
+		})
 	}
 }
 
@@ -207,6 +208,14 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 // snapshotOf returns a transfer without an actor. One that waits here belongs to this node,
 // whoever wrote its record: it is claimed when it runs.
 func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.Result {
+	var res *message.Result
+	if err := panics.Call(ctx, func() error { res = s.readSnapshot(ctx, id, ours); return nil }); err != nil {
+		return &message.Result{Err: record.AsError(err)}
+	}
+	return res
+}
+
+func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message.Result {
 	rec, err := s.cfg.Records.Read(ctx, id)
 	if err != nil {
 		return &message.Result{Err: err}

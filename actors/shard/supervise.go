@@ -14,6 +14,7 @@ import (
 	"godwit/actors/listing"
 	"godwit/actors/message"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -43,10 +44,10 @@ func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, chil
 	t.sent++
 	sys.Root.Send(child, &message.Numbered{Number: t.sent})
 	self := s.self
-	time.AfterFunc(delay, func() {
+	time.AfterFunc(delay, panics.Guard(s.scope, func() {
 		sup.RestartChildren(child)
 		sys.Root.Send(self, &restarted{pid: child})
-	})
+	}))
 }
 
 // countCrash counts a crash. Only time resets the count, because a transfer may wait in the queue
@@ -92,10 +93,10 @@ func (s *shard) quarantine(sys *actor.ActorSystem, t *transferRow, reason any) {
 	t.edit().Fail(t.fault.Code)
 	s.cfg.Index.Put(t.entry)
 	fault, self := t.fault, s.self
-	go func() {
+	panics.Go(s.scope, func() {
 		snap, err := s.recordFault(s.scope, id, fault)
 		sys.Root.Send(self, &quarantinedRecord{id: id, snapshot: snap, err: err})
-	}()
+	})
 }
 
 // recordFault records that a transfer has failed, unless it has ended already.

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/message"
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
+	"godwit/panics"
 	"godwit/transfer"
 )
 
@@ -128,9 +129,9 @@ func (s *shard) reportMember(ctx actor.Context, t *transferRow, e *listing.Entry
 	call.Source, call.Sequence = s.cfg.Self.Incarnation+" "+ctx.Self().Id, s.reports
 	to := record.Address{Kind: record.KindGroup, ID: e.Group()}
 	c, cancel := context.WithTimeout(s.scope, requests.AskTimeout)
-	go func() {
+	panics.Go(s.scope, func() {
 		defer cancel()
 		_ = requests.Ask(c, s.cfg.Sets.Cluster, to, message.OpMember, call, nil) // the group also counts its members regularly
-	}()
+	})
 	return cancel
 }

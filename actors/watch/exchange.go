@@ -9,6 +9,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/retry"
 	"godwit/cluster/placement"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
@@ -44,7 +45,7 @@ func (h *Hub) updatePollers() {
 		if h.pollers[key] == nil {
 			ctx, stop := context.WithCancel(context.Background())
 			h.pollers[key] = stop
-			go h.poll(ctx, node)
+			panics.Go(ctx, func() { h.poll(ctx, node) })
 		}
 	}
 }
@@ -63,17 +64,25 @@ func (h *Hub) rereadAll() {
 func (h *Hub) poll(ctx context.Context, node placement.Member) {
 	call, missed := &clusterpb.FollowCall{Reader: rand.Text()}, false
 	for ctx.Err() == nil {
-		res, err := h.cfg.Ask(ctx, node, call)
+		var fresh bool
+		err := panics.Call(ctx, func() error {
+			res, err := h.cfg.Ask(ctx, node, call)
+			if err != nil {
+				return err
+			}
+			for _, t := range res.GetTransfers() {
+				snap := record.DecodeSnapshot(t, h.cfg.Sealer)
+				h.all.Publish(snap.State.Spec.ID, snap)
+			}
+			fresh = res.GetFresh()
+			return nil
+		})
 		if err != nil {
 			missed = true // an answer may have been on its way
 			_ = retry.Sleep(ctx, retryDelay)
 			continue
 		}
-		for _, t := range res.GetTransfers() {
-			snap := record.DecodeSnapshot(t, h.cfg.Sealer)
-			h.all.Publish(snap.State.Spec.ID, snap)
-		}
-		if res.GetFresh() || missed {
+		if fresh || missed {
 			missed = false
 			h.mu.Lock()
 			h.rereadAll()
@@ -138,7 +147,7 @@ func (f *followers) begin(key string) (r *follower, fresh bool) {
 	defer f.mu.Unlock()
 	if r = f.all[key]; r == nil {
 		r = &follower{reader: f.own.Subscribe()}
-		r.expiry = time.AfterFunc(followerExpiry, func() { f.expire(key) })
+		r.expiry = time.AfterFunc(followerExpiry, panics.Guard(context.Background(), func() { f.expire(key) }))
 		f.all[key], fresh = r, true
 	}
 	if r.busy {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
@@ -47,8 +48,8 @@ func (r *stream) cancelReadAhead() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), cancelTimeout)
-	go func() {
+	panics.Go(ctx, func() {
 		defer cancel()
 		_, _ = r.hub.cfg.Piece(ctx, r.asked, &clusterpb.PieceCall{Id: r.id, Reader: r.name, Leaves: true}) // the read-ahead also expires
-	}()
+	})
 }

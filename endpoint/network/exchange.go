@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -69,11 +70,11 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 // nothing for so long. An informational answer says that it is at work.
 func (x *Exchange) Expect(most time.Duration) {
 	x.most = most
-	x.silence = time.AfterFunc(most, func() {
+	x.silence = time.AfterFunc(most, panics.Guard(x.Context, func() {
 		if !x.answered.Load() {
 			x.Cancel(ErrNoAnswer)
 		}
-	})
+	}))
 	x.silence.Stop()
 }
 

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/netip"
 	"time"
+
+	"godwit/panics"
 )
 
 // dialed is the outcome of one attempt.
@@ -31,17 +33,21 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 		case <-delay.C:
 			if started < len(targets) {
 				target := targets[started]
-				go func() {
-					conn, err := d.connect(ctx, network, target)
+				panics.Go(ctx, func() {
+					var conn net.Conn
+					err := panics.Call(ctx, func() (err error) {
+						conn, err = d.connect(ctx, network, target)
+						return err
+					})
 					results <- dialed{conn, err}
-				}()
+				})
 				started, running = started+1, running+1
 				delay.Reset(fallbackDelay)
 			}
 		case r := <-results:
 			running--
 			if r.err == nil {
-				go drop(results, running)
+				panics.Go(ctx, func() { drop(results, running) })
 				return r.conn, nil
 			}
 			if firstErr == nil || isOffline(firstErr) {

@@ -12,6 +12,7 @@ import (
 
 	"godwit/endpoint/egress"
 	"godwit/endpoint/location"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -125,7 +126,7 @@ type Stream interface {
 func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
 	x := NewExchange(ctx, host, "")
 	x.Response = &http.Response{Body: s}
-	context.AfterFunc(x.Context, s.Abort)
+	context.AfterFunc(x.Context, panics.Guard(ctx, s.Abort))
 	return x.Body(length, t.config)
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors"
 	"godwit/node/translate"
+	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -42,14 +43,14 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	var group errgroup.Group
 	var next atomic.Int64
 	for range min(parallelCreates, len(all)) {
-		group.Go(func() (err error) {
+		group.Go(panics.Func(ctx, func() (err error) {
 			for i := next.Add(1) - 1; i < int64(len(all)) && err == nil; i = next.Add(1) - 1 {
 				if results[i] == nil {
 					results[i], err = s.createOne(ctx, all[i], start)
 				}
 			}
 			return err
-		})
+		}))
 	}
 	if err := group.Wait(); err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/gate"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -76,7 +77,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 }
 
 // recovered answers for a handler that panicked.
-func (s *service) recovered(ctx context.Context, spec connect.Spec, _ http.Header, reason any) error {
-	s.log.ErrorContext(ctx, "API call panicked", slog.String("procedure", spec.Procedure), slog.Any("reason", reason))
+func (s *service) recovered(_ context.Context, spec connect.Spec, _ http.Header, reason any) error {
+	panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
 	return errcode.Errorf(errcode.Internal, "see the log of the node")
 }

@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/translate"
+	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -84,13 +85,13 @@ var errClosing = errcode.Errorf(errcode.ShuttingDown, "the node is stopping; cal
 // when the node stops.
 func (s *service) untilClosing(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
+	panics.Go(ctx, func() {
 		select {
 		case <-s.closing:
 			cancel(errClosing)
 		case <-ctx.Done():
 		}
-	}()
+	})
 	return ctx, func() { cancel(nil) }
 }
 

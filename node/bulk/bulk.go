@@ -14,6 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -119,7 +120,7 @@ func (r *run) each(ctx context.Context, ids []string, do func(ctx context.Contex
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallel)
 	for _, id := range ids {
-		group.Go(func() error { return do(ctx, id) })
+		group.Go(panics.Func(ctx, func() error { return do(ctx, id) }))
 	}
 	return group.Wait()
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -101,10 +102,10 @@ func (p prepared) command(req Request, out *tail) *exec.Cmd {
 // meanwhile, so that its process id is not reused.
 func supervise(ctx context.Context, leader int, grace time.Duration) (exitedItself bool) {
 	exited := make(chan struct{})
-	go func() {
+	panics.Go(ctx, func() {
+		defer close(exited)
 		awaitExit(leader)
-		close(exited)
-	}()
+	})
 	select {
 	case <-exited:
 		exitedItself = true

@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors/lease"
 	"godwit/actors/record"
+	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
@@ -180,13 +181,13 @@ func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoc
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		g.Go(func() error {
+		g.Go(panics.Func(ctx, func() error {
 			renewed, err := resetEnvelope(key, body, epoch)
 			if err == nil {
 				_, err = create(ctx, records, key, renewed)
 			}
 			return err
-		})
+		}))
 		return nil
 	})
 	if failed := g.Wait(); failed != nil {

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/panics"
 	"godwit/storage"
 )
 
@@ -71,11 +72,11 @@ func readAll(ctx context.Context, records storage.RecordStore, keys []string) ([
 	all := make([]*stored, len(keys))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, key := range keys {
-		g.Go(func() error {
+		g.Go(panics.Func(ctx, func() error {
 			one, err := readOne(ctx, records, key)
 			all[i] = one
 			return err
-		})
+		}))
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err

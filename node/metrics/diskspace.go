@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -9,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"godwit/node/shortage"
+	"godwit/panics"
 )
 
 // diskPatience is how long a file system may take to tell its free space: one that
@@ -53,11 +55,11 @@ func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 			continue
 		}
 		wanted++
-		go func() {
+		panics.Go(context.Background(), func() {
 			bytes, err := d.free(folder)
 			d.asked[i].Store(false)
 			answers <- answer{folder, bytes, err}
-		}()
+		})
 	}
 	late := time.After(diskPatience)
 	for range wanted {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/node/strictjson"
+	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -33,11 +34,10 @@ type stream struct {
 func (s *stream) run(ctx context.Context, from source) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var ended error
 	messages := make(chan []byte)
-	go func() {
+	ended := panics.Start(ctx, func() error {
 		defer close(messages)
-		ended = from(ctx, func(name string, m proto.Message) error {
+		return from(ctx, func(name string, m proto.Message) error {
 			message, err := s.message(name, m)
 			if err != nil {
 				return err
@@ -49,7 +49,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 				return context.Cause(ctx)
 			}
 		})
-	}()
+	})
 	alive := time.NewTicker(keepAliveInterval)
 	defer alive.Stop()
 	for {
@@ -57,7 +57,7 @@ func (s *stream) run(ctx context.Context, from source) error {
 		select {
 		case message, more := <-messages:
 			if !more {
-				return ended
+				return <-ended
 			}
 			err = s.write(message)
 		case <-alive.C:

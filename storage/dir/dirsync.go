@@ -1,9 +1,13 @@
 package dir
 
 import (
+	"context"
 	"os"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
+	"godwit/panics"
 	"godwit/storage/disk"
 )
 
@@ -58,34 +62,49 @@ func (s *dirSync) Sync(dir string) error { return s.Commit(dir) }
 func (s *dirSync) Commit(dir string, files ...newFile) error {
 	round, before, joined := s.join(dir, files)
 	if joined {
-		<-round.done
-		return round.err
+		return round.wait()
 	}
 	if before != nil {
 		<-before.done
 	}
 	s.begin(dir)
-	syncAndRename(round.files)
-	round.err = s.sync(dir)
+	// A round belongs to no single caller, so each of them raises its panic.
+	ctx := panics.WithSupervisor(context.Background(), func(*panics.Error) {})
+	round.err = panics.Call(ctx, func() error {
+		if err := syncAndRename(ctx, round.files); err != nil {
+			return err
+		}
+		return s.sync(dir)
+	})
 	s.finish(dir, round)
 	close(round.done)
-	return round.err
+	return round.wait()
+}
+
+// wait returns the error of the round once it has ended, or raises its panic.
+func (r *syncRound) wait() error {
+	<-r.done
+	panics.Raise(r.err)
+	return r.err
 }
 
 // syncAndRename takes each step for all files together, so that the system can merge their writes
-// and flush the disk's cache once.
-func syncAndRename(files []newFile) {
+// and flush the disk's cache once. Its only error is a panic, after which no file is renamed.
+func syncAndRename(ctx context.Context, files []newFile) error {
 	for _, f := range files {
 		f.startWrite()
 	}
-	var synced sync.WaitGroup
+	var synced errgroup.Group
 	for _, f := range files {
-		synced.Go(f.sync)
+		synced.Go(panics.Func(ctx, func() error { f.sync(); return nil }))
 	}
-	synced.Wait()
+	if err := synced.Wait(); err != nil {
+		return err
+	}
 	for _, f := range files {
 		f.rename()
 	}
+	return nil
 }
 
 // join returns the round to wait for or, if there is none to join, a new one that the caller must

@@ -1,10 +1,13 @@
 package dir
 
 import (
+	"context"
 	"io/fs"
 	"os"
 	"sync"
 	"time"
+
+	"godwit/panics"
 )
 
 // folderMaxAge is how long an open folder is shared before its path is opened again from its root.
@@ -93,7 +96,7 @@ func (s *folders) release(path string, f *folder) {
 	if f.users == 0 && len(f.uploads) > 0 {
 		if !f.closeScheduled {
 			f.closeScheduled = true
-			time.AfterFunc(folderIdleTimeout, func() { s.closeUnused(path, f) })
+			time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(path, f) }))
 		}
 		s.mu.Unlock()
 		return

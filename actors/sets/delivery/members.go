@@ -13,6 +13,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
 	"godwit/actors/tracing"
+	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -98,8 +99,8 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 	r, w := io.Pipe()
 	defer r.Close()
 	var failure atomic.Pointer[errcode.Error]
-	go func() {
-		defer w.Close()
+	panics.Go(ctx, func() {
+		defer w.CloseWithError(io.ErrUnexpectedEOF) // after a panic; the first close takes precedence
 		var separator []byte
 		if err := d.eachMember(ctx, ids, func(member *record.Snapshot) *errcode.Error {
 			rendered, err := d.Actions.Member(member)
@@ -116,7 +117,8 @@ func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(co
 			cancel()
 			w.CloseWithError(err)
 		}
-	}()
+		_ = w.Close()
+	})
 	use(ctx, r)
 	return failure.Load()
 }
@@ -167,7 +169,7 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
 	for i, id := range ids {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			rec, err := d.Records.Read(ctx, id)
 			switch {
 			case err == nil:
@@ -178,7 +180,7 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 				return err
 			}
 			return nil
-		})
+		}))
 	}
 	return members, group.Wait()
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
@@ -58,7 +59,7 @@ func pageOf[T any](ctx context.Context, s *Sets, kind record.Kind, after string,
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
 	for i, id := range ids {
-		group.Go(func() error {
+		group.Go(panics.Func(ctx, func() error {
 			one, err := get(ctx, id)
 			switch {
 			case err == nil:
@@ -67,7 +68,7 @@ func pageOf[T any](ctx context.Context, s *Sets, kind record.Kind, after string,
 				return err
 			}
 			return nil
-		})
+		}))
 	}
 	if err := group.Wait(); err != nil {
 		return nil, false, err
