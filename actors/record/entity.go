@@ -45,5 +45,5 @@ func (r *Entity) Encode(body proto.Message, self *recordpb.Owner) ([]byte, *reco
 	if owner := r.Envelope.GetOwner(); owner.GetNode() != self.GetNode() || owner.GetIncarnation() != self.GetIncarnation() {
 		epoch++
 	}
-	return r.enclose(body, self, epoch)
+	return r.enclose(body, formatOf(body), self, epoch)
 }

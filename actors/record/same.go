@@ -1,8 +1,11 @@
 package record
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -13,5 +16,20 @@ import (
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site, there.Start, there.Traceparent, there.NoShare = a.Site, a.Start, a.Traceparent, a.NoShare
-	return proto.Equal(encodeSpec(nil, a), encodeSpec(nil, &there)) && proto.Equal(secretOfSpec(a), secretOfSpec(b))
+	if !usesFileServer(a) {
+		// Commands add these from the environment, which earlier versions did not.
+		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
+	}
+	return proto.Equal(encodeSpec(nil, a), encodeSpec(nil, &there)) && proto.Equal(secretOfSpec(a), secretOfSpec(&there))
+}
+
+// usesFileServer reports whether a transfer names an SFTP or FTP server.
+func usesFileServer(s *request.Spec) bool {
+	return locator.OnFileServer(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, locator.OnFileServer)
+}
+
+// needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would
+// ignore: they would connect directly.
+func needsFileServerProxy(s *request.Spec) bool {
+	return s.Network.FTPProxy+s.Network.SFTPProxy != "" && usesFileServer(s)
 }

@@ -87,14 +87,14 @@ func (r *stored) open(rec storage.Record) ([]byte, error) {
 }
 
 // enclose returns the bytes of the next write, with a new write id and sequence and the given
-// owner and epoch. Wrote must be called after the write.
-func (r *stored) enclose(m proto.Message, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
+// format, owner and epoch. Wrote must be called after the write.
+func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
 	body, err := proto.Marshal(m)
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode record %s: %w", r.Key, err)
 	}
 	env := proto.CloneOf(r.Envelope)
-	env.Format = formatOf(m)
+	env.Format = format
 	env.WriteId = newWriteID()
 	env.Epoch = epoch
 	env.Sequence++
@@ -182,7 +182,11 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 		r.Secret = secret
 	}
 	encodeState(r.Body, s)
-	return r.enclose(r.Body, owner, epoch)
+	format := formatOf(r.Body)
+	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
+		format = NewestFormat
+	}
+	return r.enclose(r.Body, format, owner, epoch)
 }
 
 // State returns the recorded transfer, without Traits.

@@ -167,7 +167,7 @@ func TestOpenRefuses(t *testing.T) {
 		"wrong password": {func(r *endpoint.Request) { r.Headers = login(ftptest.User, "guess") }, errcode.Login},
 		"anonymous":      {func(r *endpoint.Request) { r.Headers = nil }, errcode.Login},
 		"no TLS":         {func(r *endpoint.Request) { r.URL = "ftps://" + s.Addr + "/a" }, errcode.Status},
-		"http proxy":     {func(r *endpoint.Request) { r.Network.Proxy = "http://" + s.Addr }, errcode.Network},
+		"no proxy":       {func(r *endpoint.Request) { r.Network.Proxy = "ftp://" + s.Addr }, errcode.Network},
 	} {
 		t.Run(name, func(t *testing.T) {
 			req := s.all()

@@ -51,7 +51,7 @@ func (f failure) classify() *errcode.Error {
 	case errors.As(f.err, &dns):
 		return nameError(dns)
 	}
-	if e := certificateError(f.err); e != nil {
+	if e := certificateError(f.err, "the server"); e != nil {
 		return e
 	}
 	fail := func(code errcode.Code, message string) *errcode.Error {
@@ -105,9 +105,9 @@ func nameError(err *net.DNSError) *errcode.Error {
 	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the name " + err.Name + " could not be looked up", Err: err}
 }
 
-// certificateError is nil for any other error. It never offers to go on without
-// verification.
-func certificateError(err error) *errcode.Error {
+// certificateError describes why the certificate of a peer was refused, nil for any other error.
+// It never suggests turning verification off.
+func certificateError(err error, peer string) *errcode.Error {
 	var invalid x509.CertificateInvalidError
 	var host x509.HostnameError
 	var authority x509.UnknownAuthorityError
@@ -115,13 +115,13 @@ func certificateError(err error) *errcode.Error {
 	message := ""
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		message = "the server's certificate has expired, or is not valid yet"
+		message = peer + "'s certificate has expired, or is not valid yet"
 	case errors.As(err, &invalid):
-		message = "the server's certificate is not acceptable"
+		message = peer + "'s certificate is not acceptable"
 	case errors.As(err, &host):
-		message = "the server's certificate is for another host"
+		message = peer + "'s certificate is for another host"
 	case errors.As(err, &authority):
-		message = "the server's certificate is signed by an unknown authority"
+		message = peer + "'s certificate is signed by an unknown authority"
 	case errors.As(err, &roots):
 		message = "this machine has no certificate authorities"
 	default:

@@ -6,16 +6,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
-	"net/netip"
 	"net/url"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
-	"golang.org/x/net/http/httpproxy"
-
-	"godwit/endpoint/egress"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -55,7 +48,7 @@ type routeKey struct {
 	// proxy is a URL, "" for none.
 	proxy                         string
 	authorities, certificate, key string
-	insecure                      bool
+	insecure, proxyInsecure       bool
 }
 
 // Route sends requests. Sources is for sources, the others
@@ -69,7 +62,8 @@ type Route struct {
 }
 
 // Check refuses proxies and certificates that cannot be used. Its errors are
-// of code network.invalid and repeat nothing of them.
+// of code network.invalid and repeat nothing of them. The proxies for FTP and SFTP are
+// checked when they are used, so that an unusable ftp_proxy does not stop HTTP transfers.
 func Check(n remote.Network) *errcode.Error {
 	for _, proxy := range []string{n.Proxy, n.HTTPProxy, n.HTTPSProxy} {
 		if _, e := parseProxy(proxy); e != nil {
@@ -80,89 +74,21 @@ func Check(n remote.Network) *errcode.Error {
 	return e
 }
 
-// CheckProxy refuses early a proxy at a literal address that the policy denies. Its
-// name is judged at every dial.
-func CheckProxy(p egress.Policy, raw string) error {
-	u, e := parseProxy(raw)
-	if e != nil {
-		return e
+// routeTo returns how a URL is reached.
+func (c Config) routeTo(n remote.Network, u *url.URL) (routeKey, *errcode.Error) {
+	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS, proxyInsecure: n.ProxyInsecure}
+	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
+	if proxySetting(n, u.Scheme) == "" {
+		// A request cannot turn off the verification of a proxy whose password is the operator's.
+		noProxy := n.NoProxy
+		n, r.proxyInsecure = c.Network, c.Network.ProxyInsecure
+		n.NoProxy = noProxy
 	}
-	if u == nil {
-		return nil
-	}
-	addr, err := netip.ParseAddr(u.Hostname())
-	port, _ := strconv.ParseUint(cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443", "socks5": "1080"}[u.Scheme]), 10, 16)
-	if err != nil {
-		return nil
-	}
-	return p.CheckAddr(netip.AddrPortFrom(addr, uint16(port)))
-}
-
-// routeTo is how a URL is reached: as the request says and, where it does not, as
-// the client's configuration does.
-func (c *Routes) routeTo(n remote.Network, u *url.URL) (routeKey, *errcode.Error) {
-	if common := c.config.Network; n.Proxy+n.HTTPProxy+n.HTTPSProxy == "" {
-		n.Proxy, n.HTTPProxy, n.HTTPSProxy = common.Proxy, common.HTTPProxy, common.HTTPSProxy
-	}
-	n.NoProxy = cmp.Or(n.NoProxy, c.config.Network.NoProxy)
-	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS}
 	proxy, e := proxyOf(n, u)
 	if proxy != nil {
 		r.proxy = proxy.String()
 	}
 	return r, e
-}
-
-// proxyOf is the proxy for a URL, nil for none.
-func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
-	raw := cmp.Or(n.Proxy, map[string]string{"http": n.HTTPProxy, "https": n.HTTPSProxy}[u.Scheme])
-	if raw == "" {
-		return nil, nil
-	}
-	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
-	used, err := judge.ProxyFunc()(u)
-	// Whoever names a proxy for everything means this machine too, which is never
-	// reached through one of the environment.
-	if err != nil || used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname())) {
-		return nil, nil
-	}
-	return parseProxy(raw)
-}
-
-func isLocal(host string) bool {
-	a, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && a.Unmap().IsLoopback()
-}
-
-// excluded tells that a list names exactly this host, or all.
-func excluded(noProxy, host string) bool {
-	return slices.ContainsFunc(strings.Split(noProxy, ","), func(s string) bool {
-		s = strings.TrimSpace(s)
-		return s == "*" || strings.EqualFold(s, host)
-	})
-}
-
-// parseProxy reads the URL of a proxy, nil for "". Like all tools it takes host:port
-// for an http proxy.
-func parseProxy(raw string) (*url.URL, *errcode.Error) {
-	if raw == "" {
-		return nil, nil
-	}
-	if !strings.Contains(raw, "://") {
-		raw = "http://" + raw
-	}
-	u, err := url.Parse(raw)
-	if err != nil || u.Hostname() == "" {
-		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode what a URL cannot hold")
-	}
-	switch u.Scheme {
-	case "http", "https":
-	case "socks5", "socks5h", "socks":
-		u.Scheme = "socks5" // names are always resolved by the proxy
-	default:
-		return nil, badNetwork("a proxy is an http, https or socks5 URL")
-	}
-	return &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}, nil
 }
 
 func badNetwork(message string) *errcode.Error {
@@ -198,7 +124,7 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 
 // Reach returns what sends requests for a URL, if the policy lets them go there.
 func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
-	r, e := c.routeTo(n, u)
+	r, e := c.config.routeTo(n, u)
 	if e != nil {
 		return nil, e
 	}
@@ -280,13 +206,12 @@ func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Err
 	if e != nil {
 		return nil, e
 	}
-	proxy, e := parseProxy(r.proxy)
+	d := &dialer{config: c}
+	proxy, e := newProxyDialer(d, r)
 	if e != nil {
 		return nil, e
 	}
-	d := &dialer{config: c}
 	t := &http.Transport{
-		Proxy:                  http.ProxyURL(proxy), // nil: none, whatever the environment says
 		OnProxyConnectResponse: proxyAnswered,
 		DialContext:            d.dial,
 		TLSClientConfig:        security,
@@ -301,12 +226,14 @@ func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Err
 		ReadBufferSize:         c.ReadBuffer,
 		Protocols:              new(http.Protocols),
 	}
-	if proxy != nil && proxy.Scheme == "socks5" {
-		socks, e := newSocksDialer(d, proxy)
-		if e != nil {
-			return nil, e
-		}
-		t.Proxy, t.DialContext = nil, socks.dial
+	switch {
+	case proxy == nil: // whatever the environment says
+	case proxy.url.Scheme == "socks5":
+		t.DialContext = proxy.tunnel
+	default:
+		// The first hop is always the proxy. Without DialTLSContext, net/http would use the
+		// server's TLS settings for it.
+		t.Proxy, t.DialTLSContext = http.ProxyURL(proxy.url), proxy.open
 	}
 	t.Protocols.SetHTTP1(true)
 	t.Protocols.SetHTTP2(http2)

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -34,57 +33,50 @@ func NewTransport(config Config, scheme string) *Transport {
 // Config is that of the Transport, with every field set.
 func (t *Transport) Config() Config { return t.config }
 
-// Dial connects to host:port, through the proxy that a request names.
+// Dial connects to host:port, through the proxy of the request or of the configuration.
 func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) (net.Conn, error) {
-	proxy, e := t.proxyFor(n, address)
+	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
 		return nil, e
 	}
-	return t.dialThrough(ctx, proxy, address, t.config.Policy)
+	return t.dialRoute(ctx, r, address, t.config.Policy)
 }
 
 // DialBeside connects to another port of the server at host:port that control leads to,
-// at the very same address.
+// at the very same address and through the same proxy.
 func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control net.Conn, address, port string) (net.Conn, error) {
-	proxy, e := t.proxyFor(n, address)
+	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
 		return nil, e
 	}
-	if proxy == nil {
+	if r.proxy == "" {
 		address = control.RemoteAddr().String()
 	}
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
-	return t.dialThrough(ctx, proxy, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
+	return t.dialRoute(ctx, r, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
 }
 
-// proxyFor is the proxy for an address, nil for none.
-func (t *Transport) proxyFor(n remote.Network, address string) (*url.URL, *errcode.Error) {
-	n = remote.Network{Proxy: cmp.Or(n.Proxy, t.config.Network.Proxy), NoProxy: cmp.Or(n.NoProxy, t.config.Network.NoProxy)}
-	// What no proxy is used for is judged by the host alone.
-	proxy, e := proxyOf(n, &url.URL{Scheme: "https", Host: address})
-	if e == nil && proxy != nil && proxy.Scheme != "socks5" {
-		return nil, badNetwork("an http proxy is of no use for " + t.scheme + "://; name a socks5 proxy, or exclude the host with --no-proxy")
-	}
-	return proxy, e
-}
-
-func (t *Transport) dialThrough(ctx context.Context, proxy *url.URL, address string, policy egress.Policy) (net.Conn, error) {
-	if err := policy.Check(&url.URL{Scheme: t.scheme, Host: address}, proxy != nil); err != nil {
+func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, policy egress.Policy) (net.Conn, error) {
+	if err := policy.Check(&url.URL{Scheme: t.scheme, Host: address}, r.proxy != ""); err != nil {
 		return nil, err
 	}
 	d := &dialer{config: t.config}
 	d.config.Policy = policy
-	if proxy == nil {
-		return d.dial(ctx, "tcp", address)
-	}
-	socks, e := newSocksDialer(d, proxy)
+	proxy, e := newProxyDialer(d, r)
 	if e != nil {
 		return nil, e
 	}
-	return socks.dial(ctx, "tcp", address)
+	if proxy == nil {
+		return d.dial(ctx, "tcp", address)
+	}
+	conn, err := proxy.tunnel(ctx, "tcp", address)
+	if err != nil && ctx.Err() == nil {
+		return nil, failure{err: err, host: address, proxy: proxy.url.Host}.classify()
+	}
+	return conn, err
 }
 
 // TLS is how connections to a host are secured.

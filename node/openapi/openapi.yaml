@@ -1750,10 +1750,19 @@ components:
           description: 'http://, https:// or socks5://, with user name and password if the proxy wants them; for every host that noProxy does not name.'
         httpProxy:
           type: string
-          description: 'In place of proxy, for http URLs, but never for the node''s own machine. Without any, the node''s configuration says which proxy is used.'
+          description: 'In place of proxy, for http URLs, but never for the node''s own machine. URLs without a proxy here use that of the node''s configuration.'
         httpsProxy:
           type: string
           description: 'The same for https URLs.'
+        ftpProxy:
+          type: string
+          description: 'The same for ftp and ftps URLs.'
+        sftpProxy:
+          type: string
+          description: 'The same for sftp URLs.'
+        proxyInsecure:
+          type: boolean
+          description: 'Accepts any certificate of an https proxy that is named here. The proxy of the node''s configuration is always verified.'
         noProxy:
           type: string
           description: 'Hosts, domains and networks that are reached directly, separated by commas; "*" is all.'
@@ -1768,7 +1777,7 @@ components:
           description: 'Its key, in PEM.'
         insecureTls:
           type: boolean
-          description: 'Accepts any certificate: whoever is in between can read and change everything.'
+          description: 'Accepts any certificate of the server, but not of a proxy: whoever is in between can read and change everything.'
         firstByteTimeout:
           type: string
           description: 'How long the first byte of an answer may take, as a duration such as "900s"; 15 minutes by default.'

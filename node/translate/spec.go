@@ -126,6 +126,7 @@ func toNetwork(n *pb.Network) (remote.Network, *errcode.Error) {
 		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
 		Authorities: n.GetCaCertificates(), Certificate: n.GetClientCertificate(), Key: n.GetClientKey(), InsecureTLS: n.GetInsecureTls(),
 		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(), HostKey: n.GetHostKey(),
+		FTPProxy: n.GetFtpProxy(), SFTPProxy: n.GetSftpProxy(), ProxyInsecure: n.GetProxyInsecure(),
 	}
 	checked := asked
 	if checked.Certificate == "" {

@@ -6,9 +6,9 @@ import "time"
 // and there may be a private key.
 type Network struct {
 	// Proxy is the URL of the proxy for every host that NoProxy does not name.
-	// Without one, HTTPProxy and HTTPSProxy are for URLs of these schemes, but
+	// Without one, the others are for URLs of their schemes (FTPProxy also for ftps), but
 	// never for this machine.
-	Proxy, HTTPProxy, HTTPSProxy string
+	Proxy, HTTPProxy, HTTPSProxy, FTPProxy, SFTPProxy string
 	// NoProxy are hosts, domains and networks, separated by commas, that are
 	// connected to directly; "*" is all.
 	NoProxy string
@@ -19,8 +19,8 @@ type Network struct {
 	// HostKey are the SHA-256 fingerprints, separated by commas, of which an SSH server
 	// must have one; "" for what the node knows of it.
 	HostKey string
-	// InsecureTLS accepts any certificate of the server.
-	InsecureTLS bool
+	// InsecureTLS accepts any certificate of the server, ProxyInsecure of an https proxy.
+	InsecureTLS, ProxyInsecure bool
 	// FirstByteTimeout is how long the server may take to begin an answer, 0 for the
 	// default.
 	FirstByteTimeout time.Duration

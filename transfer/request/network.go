@@ -12,7 +12,7 @@ func checkNetwork(s *Spec) *errcode.Error {
 	if n.FirstByteTimeout < 0 {
 		return errcode.Invalid(errcode.Duration, "network", "the time for the first byte cannot be negative")
 	}
-	if size := len(n.Proxy) + len(n.HTTPProxy) + len(n.HTTPSProxy) + len(n.NoProxy) +
+	if size := len(n.Proxy) + len(n.HTTPProxy) + len(n.HTTPSProxy) + len(n.FTPProxy) + len(n.SFTPProxy) + len(n.NoProxy) +
 		len(n.Authorities) + len(n.Certificate) + len(n.Key) + len(n.HostKey); size > maxNetwork {
 		return errcode.Invalid(errcode.Network, "network", "proxies and certificates together have at most %d bytes, not %d", maxNetwork, size)
 	}

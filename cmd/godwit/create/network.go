@@ -30,7 +30,7 @@ type networkFlags struct {
 	proxy, noProxy            string
 	user, cookieFile          string
 	caFile, certFile, keyFile string
-	insecure                  bool
+	insecure, proxyInsecure   bool
 	hostKey                   string
 	firstByte                 time.Duration
 
@@ -42,7 +42,8 @@ type networkFlags struct {
 
 func (f *networkFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVarP(&f.proxy, "proxy", "x", "", "`URL` of a proxy, http://, https:// or socks5://, with NAME:PASSWORD@ if it wants them (default: that of http_proxy, https_proxy or all_proxy)")
+	fs.StringVarP(&f.proxy, "proxy", "x", "", "`URL` of a proxy, http://, https:// or socks5://, with NAME:PASSWORD@ if it wants them (default: that of http_proxy, https_proxy, ftp_proxy, sftp_proxy or all_proxy)")
+	fs.BoolVar(&f.proxyInsecure, "proxy-insecure", false, "accept any certificate of an https:// proxy: whoever is in between can read the proxy's password")
 	fs.StringVar(&f.noProxy, "no-proxy", "", "`hosts`, domains and networks that are reached without a proxy, separated by commas; * is all (default: those of no_proxy)")
 	fs.StringVarP(&f.user, "user", "u", "", "`NAME:PASSWORD` for the URL's server (default: those in the URL or in ~/.netrc)")
 	fs.StringVar(&f.cookieFile, "load-cookies", "", "`file` with cookies, as curl -c and wget --save-cookies write it; each server gets only its own")
@@ -57,7 +58,7 @@ func (f *networkFlags) add(cmd *cobra.Command) {
 // load reads files and the environment. Servers get only what the command line names: proxies and
 // passwords of this user's environment are not for them.
 func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
-	n := &pb.Network{Proxy: f.proxy, NoProxy: f.noProxy, InsecureTls: f.insecure, HostKey: f.hostKey}
+	n := &pb.Network{Proxy: f.proxy, NoProxy: f.noProxy, InsecureTls: f.insecure, ProxyInsecure: f.proxyInsecure, HostKey: f.hostKey}
 	if f.firstByte != 0 {
 		n.FirstByteTimeout = durationpb.New(f.firstByte)
 	}
@@ -72,6 +73,9 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	}
 	if f.insecure {
 		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls checks no certificate: whoever is in between can read and change everything")
+	}
+	if f.proxyInsecure {
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: whoever is in between can read its password")
 	}
 	if f.cookieFile != "" {
 		if f.cookies, err = login.ReadCookies("--load-cookies", f.cookieFile); err != nil {
@@ -102,13 +106,16 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 	if env.CGI {
 		env.HTTPProxy = "" // a request's header may have set it
 	}
-	lower, _ := lookup("all_proxy")
-	upper, _ := lookup("ALL_PROXY")
-	if n.GetProxy() == "" {
-		n.HttpProxy = cmp.Or(env.HTTPProxy, lower, upper)
-		n.HttpsProxy = cmp.Or(env.HTTPSProxy, lower, upper)
+	variable := func(name string) string {
+		lower, _ := lookup(name)
+		upper, _ := lookup(strings.ToUpper(name))
+		return cmp.Or(lower, upper)
 	}
-	if n.GetProxy()+n.GetHttpProxy()+n.GetHttpsProxy() != "" {
+	if all := variable("all_proxy"); n.GetProxy() == "" {
+		n.HttpProxy, n.HttpsProxy = cmp.Or(env.HTTPProxy, all), cmp.Or(env.HTTPSProxy, all)
+		n.FtpProxy, n.SftpProxy = cmp.Or(variable("ftp_proxy"), all), cmp.Or(variable("sftp_proxy"), all)
+	}
+	if cmp.Or(n.GetProxy(), n.GetHttpProxy(), n.GetHttpsProxy(), n.GetFtpProxy(), n.GetSftpProxy()) != "" {
 		n.NoProxy = cmp.Or(n.GetNoProxy(), env.NoProxy)
 	}
 }

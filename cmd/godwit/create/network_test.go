@@ -74,11 +74,12 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(original, ".netrc"), []byte("default login a password b"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"http_proxy", "HTTP_PROXY", "https_proxy", "no_proxy", "all_proxy", "NETRC", "REQUEST_METHOD"} {
+	for _, name := range []string{"http_proxy", "HTTP_PROXY", "https_proxy", "no_proxy", "all_proxy", "ftp_proxy", "sftp_proxy", "SFTP_PROXY", "NETRC", "REQUEST_METHOD"} {
 		t.Setenv(name, "")
 	}
 	t.Setenv("HTTPS_PROXY", "secure:1")
 	t.Setenv("ALL_PROXY", "socks5://all")
+	t.Setenv("FTP_PROXY", "files:1")
 	t.Setenv("NO_PROXY", "corp")
 	t.Setenv("HOME", original)
 	for name, tc := range map[string]struct {
@@ -86,7 +87,7 @@ func TestNetworkOfServersIsTheirs(t *testing.T) {
 		proxy   string
 		want    *pb.Network
 	}{
-		"here":             {nil, "", &pb.Network{HttpProxy: "socks5://all", HttpsProxy: "secure:1", NoProxy: "corp"}},
+		"here":             {nil, "", &pb.Network{HttpProxy: "socks5://all", HttpsProxy: "secure:1", FtpProxy: "files:1", SftpProxy: "socks5://all", NoProxy: "corp"}},
 		"here, named":      {nil, "named", &pb.Network{Proxy: "named", NoProxy: "corp"}},
 		"on server":        {[]string{"http://s"}, "", nil},
 		"on server, named": {[]string{"http://s"}, "named", &pb.Network{Proxy: "named"}},

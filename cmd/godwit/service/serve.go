@@ -3,12 +3,16 @@
 package service
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/node"
+	"godwit/node/config"
 )
 
 // NewServe makes the command that runs a node.
@@ -35,6 +39,7 @@ the same --secrets-key-file, and the same shared folders as --file-root.`,
 			if err != nil {
 				return err
 			}
+			warnOfProxyVariables(cmd.Context(), a, &cfg)
 			n, err := node.New(cfg)
 			if err != nil {
 				return err
@@ -53,4 +58,21 @@ the same --secrets-key-file, and the same shared folders as --file-root.`,
 	}
 	flags.add(cmd)
 	return cmd
+}
+
+// warnOfProxyVariables logs that a node without a proxy of its own does not use that of the
+// environment, which commands do use.
+func warnOfProxyVariables(ctx context.Context, a *cli.App, cfg *config.Config) {
+	if cfg.Proxy != "" {
+		return
+	}
+	for _, lower := range []string{"all_proxy", "http_proxy", "https_proxy", "ftp_proxy", "sftp_proxy"} {
+		for _, name := range []string{lower, strings.ToUpper(lower)} {
+			if value, _ := a.Lookup(name); value != "" {
+				cfg.Logger.WarnContext(ctx, "transfers connect directly: a node takes its proxy from --proxy, not from the environment",
+					slog.String("variable", name))
+				return
+			}
+		}
+	}
 }

@@ -1020,7 +1020,7 @@ type Network struct {
 	// wants them; for every host that no_proxy does not name.
 	Proxy string `protobuf:"bytes,1,opt,name=proxy,proto3" json:"proxy,omitempty"`
 	// In place of proxy, for URLs of these schemes, but never for the node's own
-	// machine. Without any, the node's configuration says which proxy is used.
+	// machine. URLs without a proxy here use that of the node's configuration.
 	HttpProxy  string `protobuf:"bytes,2,opt,name=http_proxy,json=httpProxy,proto3" json:"http_proxy,omitempty"`
 	HttpsProxy string `protobuf:"bytes,3,opt,name=https_proxy,json=httpsProxy,proto3" json:"https_proxy,omitempty"`
 	// Hosts, domains and networks that are reached directly, separated by commas;
@@ -1032,13 +1032,20 @@ type Network struct {
 	// server.
 	ClientCertificate string `protobuf:"bytes,6,opt,name=client_certificate,json=clientCertificate,proto3" json:"client_certificate,omitempty"`
 	ClientKey         string `protobuf:"bytes,7,opt,name=client_key,json=clientKey,proto3" json:"client_key,omitempty"`
-	// Accepts any certificate: whoever is in between can read and change everything.
+	// Accepts any certificate of the server, but not of a proxy: whoever is in between can
+	// read and change everything.
 	InsecureTls bool `protobuf:"varint,8,opt,name=insecure_tls,json=insecureTls,proto3" json:"insecure_tls,omitempty"`
 	// How long the first byte of an answer may take, 15 minutes by default.
 	FirstByteTimeout *durationpb.Duration `protobuf:"bytes,9,opt,name=first_byte_timeout,json=firstByteTimeout,proto3" json:"first_byte_timeout,omitempty"`
 	// SHA-256 fingerprint of an SFTP server's host key, SHA256:… as ssh writes it; several
 	// are separated by commas. Without it the node must know the key.
-	HostKey       string `protobuf:"bytes,10,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	HostKey string `protobuf:"bytes,10,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	// As http_proxy, for ftp:// and ftps:// URLs, and for sftp:// URLs.
+	FtpProxy  string `protobuf:"bytes,11,opt,name=ftp_proxy,json=ftpProxy,proto3" json:"ftp_proxy,omitempty"`
+	SftpProxy string `protobuf:"bytes,12,opt,name=sftp_proxy,json=sftpProxy,proto3" json:"sftp_proxy,omitempty"`
+	// Accepts any certificate of an https:// proxy that this message names. The proxy of
+	// the node's configuration is always verified.
+	ProxyInsecure bool `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1141,6 +1148,27 @@ func (x *Network) GetHostKey() string {
 		return x.HostKey
 	}
 	return ""
+}
+
+func (x *Network) GetFtpProxy() string {
+	if x != nil {
+		return x.FtpProxy
+	}
+	return ""
+}
+
+func (x *Network) GetSftpProxy() string {
+	if x != nil {
+		return x.SftpProxy
+	}
+	return ""
+}
+
+func (x *Network) GetProxyInsecure() bool {
+	if x != nil {
+		return x.ProxyInsecure
+	}
+	return false
 }
 
 // Upload says how an upload is sent, and what is known of its server.
@@ -4565,7 +4593,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rSYSTEM_POLICY\x10\x05B\n" +
 	"\n" +
 	"\b_retriesB\x10\n" +
-	"\x0e_expected_size\"\xf8\x02\n" +
+	"\x0e_expected_size\"\xdb\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -4580,7 +4608,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\finsecure_tls\x18\b \x01(\bR\vinsecureTls\x12G\n" +
 	"\x12first_byte_timeout\x18\t \x01(\v2\x19.google.protobuf.DurationR\x10firstByteTimeout\x12\x19\n" +
 	"\bhost_key\x18\n" +
-	" \x01(\tR\ahostKey\"\xdf\x04\n" +
+	" \x01(\tR\ahostKey\x12\x1b\n" +
+	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
+	"\n" +
+	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xdf\x04\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +

@@ -1748,6 +1748,9 @@ type Network struct {
 	InsecureTls        bool                   `protobuf:"varint,8,opt,name=insecure_tls,json=insecureTls,proto3" json:"insecure_tls,omitempty"`
 	FirstByteTimeoutMs int64                  `protobuf:"varint,9,opt,name=first_byte_timeout_ms,json=firstByteTimeoutMs,proto3" json:"first_byte_timeout_ms,omitempty"`
 	HostKey            string                 `protobuf:"bytes,10,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	FtpProxy           string                 `protobuf:"bytes,11,opt,name=ftp_proxy,json=ftpProxy,proto3" json:"ftp_proxy,omitempty"`
+	SftpProxy          string                 `protobuf:"bytes,12,opt,name=sftp_proxy,json=sftpProxy,proto3" json:"sftp_proxy,omitempty"`
+	ProxyInsecure      bool                   `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1850,6 +1853,27 @@ func (x *Network) GetHostKey() string {
 		return x.HostKey
 	}
 	return ""
+}
+
+func (x *Network) GetFtpProxy() string {
+	if x != nil {
+		return x.FtpProxy
+	}
+	return ""
+}
+
+func (x *Network) GetSftpProxy() string {
+	if x != nil {
+		return x.SftpProxy
+	}
+	return ""
+}
+
+func (x *Network) GetProxyInsecure() bool {
+	if x != nil {
+		return x.ProxyInsecure
+	}
+	return false
 }
 
 // Outgoing says how an upload is sent.
@@ -4533,7 +4557,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	" \x01(\fR\x06answer\x122\n" +
 	"\agarbage\x18\v \x03(\v2\x18.godwit.record.v1.UploadR\agarbage\x123\n" +
 	"\anetwork\x18\f \x01(\v2\x19.godwit.record.v1.NetworkR\anetwork\x12?\n" +
-	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\"\xc1\x02\n" +
+	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\"\xa4\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -4547,7 +4571,11 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\finsecure_tls\x18\b \x01(\bR\vinsecureTls\x121\n" +
 	"\x15first_byte_timeout_ms\x18\t \x01(\x03R\x12firstByteTimeoutMs\x12\x19\n" +
 	"\bhost_key\x18\n" +
-	" \x01(\tR\ahostKey\"\xbb\x04\n" +
+	" \x01(\tR\ahostKey\x12\x1b\n" +
+	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
+	"\n" +
+	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xbb\x04\n" +
 	"\bOutgoing\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x124\n" +
 	"\n" +

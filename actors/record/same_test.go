@@ -1,0 +1,33 @@
+package record
+
+import (
+	"testing"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// Commands send ftp_proxy and all_proxy with every transfer. For HTTP that changes neither the
+// identity of a request nor the format of its record.
+func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
+	for name, tc := range map[string]struct {
+		spec   request.Spec
+		counts bool
+	}{
+		"http":   {request.Spec{Source: "https://h/f"}, false},
+		"ftp":    {request.Spec{Source: "ftp://h/f"}, true},
+		"mirror": {request.Spec{Source: "https://h/f", Mirrors: []string{"sftp://h/f"}}, true},
+		"upload": {request.Spec{Direction: request.Upload, Source: "file:///f", Destination: "sftp://h/f"}, true},
+	} {
+		proxied := tc.spec
+		proxied.Network.FTPProxy, proxied.Network.SFTPProxy = "p", "p"
+		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: proxied}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if same := SameSpec(&tc.spec, &proxied); same == tc.counts || (env.GetFormat() == NewestFormat) != tc.counts {
+			t.Errorf("%s: same %v, format %d", name, same, env.GetFormat())
+		}
+	}
+}
