@@ -15,6 +15,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/fetch"
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -355,7 +356,7 @@ func TestPanicsReachTheOwner(t *testing.T) {
 						return actorstest.Answer{Rate: 8 * partSize, Length: 8 * partSize}
 					}
 					r.fetch()
-					if r.panics != "a bug" {
+					if e := panics.Recovered(r.panics); e == nil || e.Value != "a bug" {
 						t.Fatalf("the panic was %v", r.panics)
 					}
 					r.run.Wait()
