@@ -23,6 +23,7 @@ func EncodeCompletion(b *recordpb.CompletionGroup, s *completion.State, sealer S
 		b.Sealed = nil
 		return nil
 	}
+	b.TaskTarget = storedTarget(s.Spec.Task)
 	if len(b.Sealed) > 0 {
 		return nil // a task is never changed
 	}

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -48,5 +49,26 @@ func TestLargestCompletionGroup(t *testing.T) {
 	if err != nil || len(got.Members) != len(s.Members) || len(got.Unsuccessful) != len(s.Unsuccessful) ||
 		got.Unsuccessful[7] != s.Unsuccessful[7] || got.Spec.Task.URL != s.Spec.Task.URL {
 		t.Fatalf("%d members, %d unsuccessful, %v", len(got.Members), len(got.Unsuccessful), err)
+	}
+}
+
+// Earlier versions stored the path of a webhook in the clear. It goes away with the next write.
+func TestPathOfAWebhookIsSealed(t *testing.T) {
+	spec := task.Spec{Kind: task.Webhook, URL: "https://h/hooks/my-private-words"}
+	group, delivery := &recordpb.CompletionGroup{}, &recordpb.Task{}
+	for range 2 {
+		group.TaskTarget, delivery.Target = spec.URL, spec.URL
+		err := errors.Join(
+			EncodeCompletion(group, &completion.State{Spec: completion.Spec{ID: "g", Task: &spec}}, openSealer{}),
+			EncodeTask(delivery, &task.State{ID: "t", Spec: spec}, openSealer{}),
+		)
+		if err != nil || group.GetTaskTarget() != "https://h" || delivery.GetTarget() != "https://h" {
+			t.Fatalf("%q and %q: %v", group.GetTaskTarget(), delivery.GetTarget(), err)
+		}
+	}
+	g, groupErr := DecodeCompletion(group, openSealer{})
+	d, taskErr := DecodeTask(delivery, openSealer{})
+	if groupErr != nil || taskErr != nil || g.Spec.Task.URL != spec.URL || d.Spec.URL != spec.URL {
+		t.Errorf("%+v, %v, %+v, %v", g.Spec.Task, groupErr, d.Spec, taskErr)
 	}
 }

@@ -4,12 +4,14 @@ import (
 	"slices"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/locator"
 	"godwit/transfer/task"
 )
 
 // EncodeTask writes a state to a record body. Fields that this version does not know are kept.
 func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	EncodePublicTask(b, s)
+	b.Target = storedTarget(&s.Spec)
 	if len(b.Sealed) > 0 && s.Spec.Expires.IsZero() == (b.Expires == nil) {
 		return nil // a change of the task removes it
 	}
@@ -17,6 +19,15 @@ func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	var err error
 	b.Sealed, err = SealTask(&s.Spec, Address{KindTask, s.ID}.Key(), sealer)
 	return err
+}
+
+// storedTarget returns the part of a task's target that a record has in the clear. The path of a
+// webhook is only in the sealed spec, because a secret in it cannot always be recognized.
+func storedTarget(t *task.Spec) string {
+	if t.Kind == task.Webhook {
+		return locator.OriginOf(t.Target())
+	}
+	return t.Target()
 }
 
 // EncodePublicTask is EncodeTask without secrets.

@@ -189,7 +189,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 		Node: s.Node, Epoch: s.Epoch, Sequence: s.Sequence, Etag: s.ETag, InFlight: s.InFlight, OnWire: s.OnWire,
 	}
 	if url := state.Spec.Resolver.URL; url != "" {
-		out.Resolver = locator.RedactURL(url)
+		out.Resolver = locator.RedactWebhook(url)
 	}
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {

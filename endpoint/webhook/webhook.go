@@ -61,7 +61,7 @@ type Delivery struct {
 type Answer struct {
 	// Status is 0 when there was no answer.
 	Status int
-	// Body is its beginning, at most 64 KiB.
+	// Body is its beginning, at most 64 KiB, with the secrets of the delivery masked.
 	Body []byte
 	// RetryAfter is how long it asks to wait, at most 24 hours.
 	RetryAfter time.Duration
@@ -93,6 +93,7 @@ func (w *Client) Deliver(ctx context.Context, d Delivery) (Answer, error) {
 	defer cancel()
 	for moves := 0; ; moves++ {
 		r, err := w.post(ctx, d)
+		r.Body = maskSecrets(r.Body, d)
 		switch {
 		case err == nil:
 			return r.Answer, nil
@@ -138,7 +139,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	e = refused(r.Answer, u)
 	target := resp.Header.Get("Location")
 	if to, err := location.Resolve(u, target); answers.IsRedirect(r.Status) && target != "" && err == nil {
-		e.Message += " and names another address, " + locator.RedactURL(to.String())
+		e.Message += " and names another address, " + locator.RedactWebhook(to.String())
 		if sameReceiver(r.Status, u, to) {
 			r.moved = to.String()
 		}

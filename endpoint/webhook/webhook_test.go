@@ -419,3 +419,12 @@ func codeOf(err error) errcode.Code {
 	}
 	return ""
 }
+
+func TestSecretsAreMaskedInResponses(t *testing.T) {
+	d := delivery("https://h/hooks/q7Rw2K%2BxVn4?sig=a%2Fb9Zt&v=1")
+	d.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer opensesame"}, {Name: "Accept", Value: "text/plain"}}
+	got := maskSecrets([]byte("Cannot POST /hooks/q7Rw2K%2BxVn4?sig=a%2Fb9Zt&v=1 (q7Rw2K+xVn4, a/b9Zt, opensesame) as text/plain"), d)
+	if want := "Cannot POST /hooks/REDACTED?sig=REDACTED&v=1 (REDACTED, REDACTED, REDACTED) as text/plain"; string(got) != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

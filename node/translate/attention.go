@@ -22,7 +22,7 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 		m.ContinueFrom = &pb.Endpoint{Url: spec.ContinueFrom}
 	}
 	if spec.Resolver.URL != "" {
-		m.Resolver = &pb.Webhook{Url: locator.RedactURL(spec.Resolver.URL)}
+		m.Resolver = &pb.Webhook{Url: locator.RedactWebhook(spec.Resolver.URL)}
 	}
 }
 

@@ -181,7 +181,7 @@ func showTask(m *pb.CompletionGroup, spec *task.Spec) {
 	}
 	switch spec.Kind {
 	case task.Webhook:
-		m.Webhook = &pb.Webhook{Url: locator.RedactURL(spec.URL)}
+		m.Webhook = &pb.Webhook{Url: locator.RedactWebhook(spec.URL)}
 	case task.Exec:
 		m.Exec = spec.Command
 	case task.Submit:

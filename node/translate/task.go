@@ -58,7 +58,7 @@ func taskStatus(p task.Phase) pb.Task_Status {
 func taskTarget(spec task.Spec) string {
 	switch spec.Kind {
 	case task.Webhook:
-		return locator.RedactURL(spec.URL)
+		return locator.RedactWebhook(spec.URL)
 	case task.Exec:
 		return spec.Command
 	case task.Notification:

@@ -120,12 +120,12 @@ func NewSecret(random []byte) string {
 	return request.SecretPrefix + base64.StdEncoding.EncodeToString(random)
 }
 
-// Target returns the receiver of a task without secrets: a URL without its query, the name of a
+// Target returns the receiver of a task without secrets: a masked URL, the name of a
 // command, or a channel.
 func (s Spec) Target() string {
 	switch s.Kind {
 	case Webhook:
-		return locator.RedactURL(s.URL)
+		return locator.RedactWebhook(s.URL)
 	case Exec:
 		return s.Command
 	case Notification:

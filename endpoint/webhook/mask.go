@@ -1,0 +1,55 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// minMasked is the length of the shortest text that is masked in a response, in bytes. Shorter
+// texts occur by chance.
+const minMasked = 5
+
+// maskSecrets removes the secrets of a delivery from the body of a response, which is stored and
+// shown. Many servers repeat the request in error pages: "Cannot POST /hooks/TOKEN".
+func maskSecrets(body []byte, d Delivery) []byte {
+	var forms []string
+	for _, secret := range secretsOf(d) {
+		if decoded, err := url.PathUnescape(secret); err == nil {
+			forms = append(forms, decoded, url.QueryEscape(decoded))
+		}
+		forms = append(forms, secret)
+	}
+	// A secret may contain a shorter one.
+	slices.SortFunc(forms, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	for _, form := range forms {
+		if len(form) >= minMasked {
+			body = bytes.ReplaceAll(body, []byte(form), []byte("REDACTED"))
+		}
+	}
+	return body
+}
+
+// secretsOf returns the parts of a delivery's URL and headers that may be secret.
+func secretsOf(d Delivery) []string {
+	path, query, _ := strings.Cut(strings.TrimPrefix(d.URL, locator.OriginOf(d.URL)), "?")
+	secrets := slices.DeleteFunc(strings.Split(path, "/"), func(segment string) bool { return !locator.LooksSecret(segment) })
+	for parameter := range strings.SplitSeq(query, "&") {
+		name, value, _ := strings.Cut(parameter, "=")
+		secrets = append(secrets, cmp.Or(value, name))
+	}
+	for _, h := range d.Headers {
+		if remote.IsCredential(h.Name) {
+			secrets = append(secrets, h.Value[strings.LastIndexByte(h.Value, ' ')+1:], h.Value)
+		}
+	}
+	if _, password, ok := remote.Login(d.Headers); ok {
+		secrets = append(secrets, password)
+	}
+	return secrets
+}
