@@ -370,8 +370,11 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 		return false
 	}
 	switch err.Code {
-	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SourceChanged, errcode.SizeExceeded, errcode.SizeShort:
+	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
+	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
+		// A retry must not take a file that was left in place for somebody else's, and skip it.
+		return m.Session.Exposed
 	}
 	return true
 }
@@ -380,7 +383,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 func (m *machine) canContinue() bool {
 	if m.uploads() {
 		// A presigned upload was begun by the user, and cannot be begun again.
-		return m.Session.Protocol == remote.ProtocolS3 || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
+		return m.Session.Protocol == remote.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0
 }

@@ -45,11 +45,14 @@ func (m *machine) sendNext() {
 	if s.Protocol == remote.ProtocolS3 && s.PartSize == 0 {
 		s.PartSize = m.Spec.PresignedPartSize()
 	}
+	m.noteExposure()
 	switch {
 	case m.SHA256 == "" && (m.wantsSHA256() || m.Spec.Outgoing.DigestHeaders):
 		m.do(Digest{})
 	case s.Protocol == "":
 		m.do(Probe{})
+	case s.Exposed:
+		m.do(FindSession{})
 	case s.Protocol.HasSession() && s.URL == "" && !s.Concatenate:
 		m.do(OpenSession{})
 	case s.URL != "", s.Protocol == remote.ProtocolRange && s.Offset > 0:
@@ -59,15 +62,24 @@ func (m *machine) sendNext() {
 	}
 }
 
+// noteExposure records that the last attempt of an upload in place, whose outcome is not known, may
+// have written the destination. The server is then asked before anything is sent again.
+func (m *machine) noteExposure() {
+	if s := &m.Session; m.Spec.Outgoing.InPlace && s.Sent {
+		s.Exposed, s.Sent = true, false
+	}
+}
+
 // choose sets the protocol and resets the session.
 func (m *machine) choose(p remote.Protocol, reason string) {
 	m.Session = remote.Session{Protocol: p, Reason: reason}
 }
 
 // send sends the bytes that the server does not have. A request with all content is recorded
-// before it starts, because the server cannot be asked about it later.
+// before it starts, because the server cannot be asked about it later. So is an upload in place,
+// because the server may take its file away.
 func (m *machine) send(from int64) {
-	if !m.Session.Protocol.Resumes() {
+	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
 		if m.inDoubt() {
 			m.end(PhaseFailed, m.maybeDuplicate(m.Err))
 			return
@@ -131,7 +143,11 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	if !ev.Expires.IsZero() {
 		m.Session.Expires = ev.Expires
 	}
-	switch size := m.Spec.ContentSize(); {
+	size := m.Spec.ContentSize()
+	if ev.Offset == 0 && m.Spec.Outgoing.RepeatUnsafe && (m.Session.Exposed || m.closedOnSFTP()) {
+		m.MaybeDuplicate = true
+	}
+	switch {
 	case ev.Offset > size:
 		m.end(PhaseFailed, errcode.Errorf(errcode.UploadProtocol, "the server says that it has %d bytes of %d", ev.Offset, size))
 	case ev.Offset < m.Session.Offset:
@@ -142,8 +158,21 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	}
 }
 
+// closedOnSFTP reports whether an SFTP server has the whole content. If the file disappears from
+// then on, the server may have processed it.
+func (m *machine) closedOnSFTP() bool {
+	s := &m.Session
+	return s.Protocol == remote.ProtocolSFTP && s.Offset > 0 && s.Offset == m.Spec.ContentSize()
+}
+
 func (m *machine) onConfirmed(ev Confirmed) {
-	if !m.running() || ev.Offset <= m.Session.Offset {
+	if !m.running() {
+		return
+	}
+	if ev.Synced {
+		m.Session.Synced = max(m.Session.Synced, ev.Offset)
+	}
+	if ev.Offset <= m.Session.Offset {
 		return
 	}
 	m.Session.Offset, m.Session.CRC64 = ev.Offset, ev.CRC64
@@ -152,7 +181,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 	m.progressed()
 	unrecorded := m.Session.Offset - m.PersistedBytes
-	if m.c.Now.Sub(m.Persisted) >= sendCheckpoint || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
+	if m.c.Now.Sub(m.Persisted) >= sendCheckpoint || m.closedOnSFTP() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
 		m.persist()
 	}
 }
@@ -199,13 +228,14 @@ func (m *machine) onSendFailed(ev SendFailed) {
 		// Repeating the request would create another upload from the same parts.
 		m.MaybeDuplicate = true
 	}
+	m.noteExposure()
 	asks := m.Session.Protocol.HasSession() && m.Session.URL != "" || m.Session.Protocol == remote.ProtocolRange
 	switch {
 	case m.inDoubt():
 		m.end(PhaseFailed, m.maybeDuplicate(ev.Err))
 	case ev.Lost:
 		m.sessionLost(ev.Err)
-	case ev.Err.Code == errcode.DestExists && m.Spec.IfExists == request.IfExistsSkip:
+	case ev.Err.Code == errcode.DestExists && m.Spec.IfExists == request.IfExistsSkip && !m.Session.Exposed:
 		m.Skipped = true
 		m.end(PhaseCompleted, nil)
 	case ev.Err.Code == errcode.UploadOffset && asks:
@@ -268,16 +298,16 @@ func (m *machine) sendAgain(err *errcode.Error) {
 	}
 }
 
-// dropSession resets the session, except for its protocol and Sent, and returns what must be
-// removed on the server.
+// dropSession resets the session, except for its protocol, Sent and Exposed, and returns what must
+// be removed on the server.
 func (m *machine) dropSession() []UploadRef {
 	if m.Session.Bytes() > 0 {
 		m.Restarts++
 	}
 	m.HighWater = 0
-	sent := m.Session.Sent
+	sent, exposed := m.Session.Sent, m.Session.Exposed
 	left := m.releaseSession("")
-	m.Session.Sent = sent
+	m.Session.Sent, m.Session.Exposed = sent, exposed
 	return left
 }
 
@@ -303,6 +333,10 @@ func (m *machine) redirectSending(url string) {
 	path := locator.RedactURL(url) != locator.RedactURL(m.Spec.Destination)
 	if origin && s.Protocol != remote.ProtocolS3 || path && s.Protocol == remote.ProtocolRange {
 		m.dropSession()
+	}
+	if m.Spec.Outgoing.InPlace && path {
+		m.dropSession()
+		s.Sent, s.Exposed = false, false
 	}
 	if origin && m.Spec.Outgoing.Protocol == remote.ProtocolAuto {
 		s.Protocol, s.Reason = "", ""

@@ -168,6 +168,8 @@ type (
 		Offset  int64
 		CRC64   uint64
 		Expires time.Time
+		// Synced: the server has written the bytes to its disk.
+		Synced bool
 	}
 	// PartSent reports that the server has another part.
 	PartSent struct{ Part remote.SessionPart }

@@ -44,7 +44,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	if s.HasCRC64 {
 		b.Crc64 = proto.Uint64(s.CRC64)
 	}
-	b.Skipped = s.Skipped
+	b.Skipped, b.InPlace = s.Skipped, s.Spec.Outgoing.InPlace
 	if b.Garbage = nil; s.Spec.Direction != request.Upload {
 		b.Garbage = encodeUploads(s.Garbage)
 	}

@@ -34,7 +34,8 @@ const (
 func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
-		if decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
+		// Older versions would ignore that an upload is in place, and rename or send it again.
+		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return NewestFormat
 		}
 	case *recordpb.CompletionGroup:

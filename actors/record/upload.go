@@ -93,6 +93,7 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 		IdempotencyKey: o.IdempotencyKey, RepeatUnsafe: o.RepeatUnsafe, DigestHeaders: o.DigestHeaders, Expect: o.Expect,
 		PartUrls: o.Presigned.PartURLs, CompleteUrl: o.Presigned.CompleteURL,
 		AbortUrl: o.Presigned.AbortURL, ObjectUrl: o.Presigned.ObjectURL, Name: o.Name, AllowedHosts: o.AllowedHosts,
+		InPlace: o.InPlace,
 	}
 	for _, p := range o.Form.Parts {
 		out.FormParts = append(out.FormParts, &recordpb.FormPart{
@@ -107,7 +108,7 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 		Protocol: remote.Protocol(b.GetProtocol()), SourcePin: decodePin(b.GetSourcePin()), Spooled: b.GetSpooled(), Name: b.GetName(),
 		Form:           request.Form{Subtype: b.GetFormSubtype(), Boundary: b.GetFormBoundary()},
 		IdempotencyKey: b.GetIdempotencyKey(), RepeatUnsafe: b.GetRepeatUnsafe(), DigestHeaders: b.GetDigestHeaders(), Expect: b.GetExpect(),
-		AllowedHosts: slices.Clone(b.GetAllowedHosts()),
+		AllowedHosts: slices.Clone(b.GetAllowedHosts()), InPlace: b.GetInPlace(),
 		Presigned: request.Presigned{
 			PartURLs: slices.Clone(b.GetPartUrls()), CompleteURL: b.GetCompleteUrl(), AbortURL: b.GetAbortUrl(), ObjectURL: b.GetObjectUrl(),
 		},
@@ -124,7 +125,7 @@ func encodeSession(s *remote.Session) *recordpb.Session {
 	out := &recordpb.Session{
 		Protocol: string(s.Protocol), Reason: s.Reason, Url: s.URL, Offset: s.Offset, Crc64: s.CRC64,
 		PartSize: s.PartSize, Concatenate: s.Concatenate, MinAppend: s.MinAppend, MaxAppend: s.MaxAppend,
-		Checksum: s.Checksum, Expires: Timestamp(s.Expires), Sent: s.Sent,
+		Checksum: s.Checksum, Expires: Timestamp(s.Expires), Sent: s.Sent, Synced: s.Synced, Exposed: s.Exposed,
 	}
 	for _, p := range s.Parts {
 		out.Parts = append(out.Parts, &recordpb.SessionPart{
@@ -138,7 +139,7 @@ func decodeSession(b *recordpb.Session) remote.Session {
 	out := remote.Session{
 		Protocol: remote.Protocol(b.GetProtocol()), Reason: b.GetReason(), URL: b.GetUrl(), Offset: b.GetOffset(), CRC64: b.GetCrc64(),
 		PartSize: b.GetPartSize(), Concatenate: b.GetConcatenate(), MinAppend: b.GetMinAppend(), MaxAppend: b.GetMaxAppend(),
-		Checksum: b.GetChecksum(), Expires: FromTimestamp(b.GetExpires()), Sent: b.GetSent(),
+		Checksum: b.GetChecksum(), Expires: FromTimestamp(b.GetExpires()), Sent: b.GetSent(), Synced: b.GetSynced(), Exposed: b.GetExposed(),
 	}
 	for _, p := range b.GetParts() {
 		out.Parts = append(out.Parts, remote.SessionPart{

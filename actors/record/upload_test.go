@@ -231,6 +231,17 @@ func TestUnknownSecretsSurvive(t *testing.T) {
 	}
 }
 
+// Older versions must not run an upload in place.
+func TestFormatOfUploadInPlace(t *testing.T) {
+	for inPlace, want := range map[bool]uint32{false: Format, true: NewestFormat} {
+		state := transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Outgoing: request.Outgoing{InPlace: inPlace}}}
+		var body recordpb.Transfer
+		if encodeState(&body, &state); formatOf(&body) != want {
+			t.Errorf("in place %v: format %d", inPlace, formatOf(&body))
+		}
+	}
+}
+
 // drawSending makes any state one of an upload.
 func drawSending(t *rapid.T, s *transfer.State) {
 	s.Spec.Direction = request.Upload

@@ -98,6 +98,15 @@ func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser
 	return &reader{raw: raw, cancel: cancel, content: c, at: offset}, nil
 }
 
+// OpenQuietly is Open for bytes that are not sent.
+func (c *Content) OpenQuietly(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	raw, err := c.open(ctx, offset, length)
+	if err != nil {
+		return nil, err
+	}
+	return raw, nil
+}
+
 // open is Open without counting and limits.
 func (c *Content) open(ctx context.Context, offset, length int64) (*rawReader, error) {
 	if offset < 0 || length < 0 || offset > c.size-length {
@@ -168,6 +177,12 @@ func (r *rawReader) readSegment(s *segment, p []byte) (int, error) {
 		return copy(p, s.text[r.at-s.offset:]), nil
 	}
 	n, err := r.body.Read(p)
+	// The last bytes are withheld if the source has changed, so that no server completes the upload.
+	if r.at+int64(n) == min(s.offset+s.size, r.end) {
+		if e := s.source.check(r.body); e != nil {
+			return 0, e
+		}
+	}
 	switch {
 	case err == nil || n > 0 && errors.Is(err, io.EOF):
 		return n, nil
@@ -175,6 +190,12 @@ func (r *rawReader) readSegment(s *segment, p []byte) (int, error) {
 		return n, s.source.Changed()
 	}
 	return n, s.source.StoreError(err)
+}
+
+// Close implements io.Closer.
+func (r *rawReader) Close() error {
+	r.close()
+	return nil
 }
 
 func (r *rawReader) close() {

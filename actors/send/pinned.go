@@ -3,6 +3,7 @@ package send
 import (
 	"context"
 	"io"
+	"io/fs"
 	"sync/atomic"
 
 	"godwit/storage"
@@ -53,6 +54,23 @@ func (p *Pinned) Open(ctx context.Context, offset int64) (io.ReadCloser, error) 
 	}
 	p.mode.Store(uint32(info.Mode))
 	return body, nil
+}
+
+// check fails if a body from Open is a file that was written to since. An object of S3 cannot change
+// while it is read, and a file that was renamed or removed still has its content.
+func (p *Pinned) check(body io.Reader) *errcode.Error {
+	file, ok := body.(fs.File)
+	if !ok {
+		return nil
+	}
+	info, err := file.Stat()
+	switch {
+	case err != nil:
+		return p.StoreError(err)
+	case info.Size() != p.Pin.Size || !info.ModTime().Equal(p.Pin.Modified):
+		return p.Changed()
+	}
+	return nil
 }
 
 // Changed records that the content has changed, and returns the error for it.

@@ -43,10 +43,11 @@ type Sender struct {
 	refs    int
 }
 
-// NewSender returns a sender of content. It sets Open, Finishing, Size and Mode of the upload.
+// NewSender returns a sender of content. It sets Open, OpenQuietly, Finishing, Size and Mode of the upload.
 // report receives events while requests run, and must not block for long.
 func NewSender(far Uploader, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
 	upload.Open, upload.Finishing, upload.Size = content.Open, run.Finishing, content.Size()
+	upload.OpenQuietly = content.OpenQuietly
 	if !upload.Outgoing.Spooled {
 		upload.Mode = content.Mode
 	}
@@ -90,7 +91,7 @@ func (s *Sender) Find(ctx context.Context) transfer.Event {
 		return s.answered(ctx, found.Answer)
 	}
 	// Bytes beyond the known ones arrived with an interrupted request, and count as progress.
-	s.confirmed(ctx, found.Offset, found.Expires)
+	s.confirmed(ctx, found.Offset, found.Expires, false)
 	return transfer.SessionFound{Offset: found.Offset, Expires: found.Expires}
 }
 
@@ -100,7 +101,8 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	defer s.run.Connected(0)
 	defer func() { s.run.RemoveInFlight(s.run.InFlight()) }()
 	answer, f := s.uploader.Send(ctx, &s.upload, from, upload.Progress{
-		Confirmed: func(offset int64, expires time.Time) { s.confirmed(ctx, offset, expires) },
+		Confirmed: func(offset int64, expires time.Time) { s.confirmed(ctx, offset, expires, false) },
+		Synced:    func(offset int64) { s.confirmed(ctx, offset, time.Time{}, true) },
 		PartSent:  func(p remote.SessionPart) { s.partSent(ctx, p) },
 	})
 	if f != nil {
@@ -139,11 +141,11 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 }
 
 // confirmed reports how many bytes the server has, with their checksum.
-func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time) {
+func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time, synced bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	known := s.session.Offset
-	if offset <= known || offset > s.content.Size() {
+	if offset < known || offset == known && !synced || offset > s.content.Size() {
 		return
 	}
 	crc, err := s.content.CRC64(ctx, known, offset-known)
@@ -155,7 +157,7 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time)
 	s.session.CRC64 = storage.CombineCRC64(s.session.CRC64, crc, offset-known)
 	s.content.forget(known, offset-known)
 	s.run.RemoveInFlight(offset - known)
-	s.report(transfer.Confirmed{Offset: offset, CRC64: s.session.CRC64, Expires: expires})
+	s.report(transfer.Confirmed{Offset: offset, CRC64: s.session.CRC64, Expires: expires, Synced: synced})
 }
 
 // partSent reports a part that the server has, with its checksum.

@@ -54,6 +54,8 @@ type Client struct {
 	idle  map[account][]*session
 	links map[account][]*link
 	turns map[string]chan struct{}
+	// inOrder are the accounts whose uploads have failed with several streams.
+	inOrder map[account]bool
 }
 
 // New makes a Client.

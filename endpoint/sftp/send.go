@@ -8,243 +8,410 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pkg/sftp"
 
 	"godwit/endpoint/upload"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
-// confirmEvery is how often it is said what has arrived.
-const confirmEvery = 2 * time.Second
+// A checkpoint syncs the file and reports progress. Nothing is written meanwhile, so the time
+// between two checkpoints is checkpointShare times what the last one took, within these limits.
+const (
+	minCheckpoint   = 2 * time.Second
+	maxCheckpoint   = 30 * time.Second
+	checkpointShare = 20
+)
 
-// Send sends the content from byte from on, and gives the file its name.
+// Send writes the content from byte from on, and gives the file its final name.
 func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	answer, f := c.send(ctx, d, from, false, p)
+	if f != nil && d.Outgoing.InPlace && f.Err.Code == errcode.SessionLost {
+		// The server does not resume. FindSession has found only bytes of the source in the file, so
+		// nothing is lost by emptying it.
+		answer, f = c.send(ctx, d, 0, true, p)
+	}
+	if f != nil && f.Unknown && f.Err.Code != errcode.UploadIncomplete && f.Err.Code != errcode.SourceChanged {
+		e := *f.Err
+		e.Message += "; the server may have a part of the file under its name"
+		f.Err = &e
+	}
+	return answer, f
+}
+
+// send makes one attempt. With restart, an upload in place empties the file of an earlier attempt.
+func (c *Client) send(ctx context.Context, d *upload.Upload, from int64, restart bool, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	t, f := c.targetOf(d, d.Session.URL)
 	if f != nil {
 		return nil, f
 	}
 	begin := from
 	if begin == d.Size {
-		begin = 0 // nothing is read, but its permissions are wanted
+		begin = 0 // nothing is read, but the permissions of the source are needed
 	}
 	content, err := d.Open(ctx, begin, d.Size-from)
 	if err != nil {
 		return nil, t.failed(ctx, err)
 	}
-	defer content.Close() //nolint:errcheck // what was read of it counts
-	soon, cancel := context.WithTimeout(ctx, openTimeout)
-	s, _, err := c.session(soon, t.account)
-	cancel()
+	defer content.Close() //nolint:errcheck // it was only read
+	s, _, err := c.sessionSoon(ctx, t.account)
 	if err != nil {
 		return nil, t.failed(ctx, err)
 	}
-	running, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
+	dog := newWatchdog(ctx)
+	defer dog.stop()
 	w := &writer{
-		client: c, target: t, upload: d, first: s, session: s.sftp, progress: p, ctx: running,
-		patience: c.transport.Config().StallTimeout, more: make(chan stream),
+		attempt: c.newAttempt(t, d, s, dog), client: c, progress: p, from: from, at: from, restart: restart,
+		synced: min(from, d.Session.Synced), syncs: s.syncs(), more: make(chan *stream),
+		slow: cmp.Or(d.Network.FirstByteTimeout, c.transport.Config().HeaderTimeout),
 	}
-	w.stall = time.AfterFunc(w.patience, func() {
-		stop(errcode.Errorf(errcode.Stall, "the server takes nothing any more"))
-	})
-	defer w.stall.Stop()
-	err = within(running, func() error {
-		if err := w.write(content, from); err != nil {
-			return err
-		}
-		w.stall.Reset(cmp.Or(d.Network.FirstByteTimeout, c.transport.Config().HeaderTimeout))
-		return w.publish()
-	})
-	if running.Err() != nil || isLost(err) {
-		c.end(s)
-		err = cmp.Or(context.Cause(running), err)
-	} else {
+	err = within(dog.ctx, func() error { return w.run(content) })
+	if err == nil {
 		c.give(s)
+		return answerOf(d), nil
 	}
-	if err != nil {
-		return nil, t.failed(ctx, err)
+	// The file is not closed after an error: to many servers a close means that it is complete.
+	c.end(s)
+	if canceled := context.Cause(dog.ctx); canceled != nil {
+		err = canceled
+	} else if !isLost(err) {
+		w.delivered.Store(false)
 	}
-	return answerOf(d), nil
+	if w.delivered.Load() {
+		return answerOf(d), nil
+	}
+	f = t.failed(ctx, err)
+	f.Unknown = w.exposed.Load()
+	return nil, f
 }
 
 // writer sends the content of one upload.
 type writer struct {
-	client *Client
-	target
-	upload   *upload.Upload
-	first    *session
-	session  *sftp.Client // of first
+	attempt
+	client   *Client
 	progress upload.Progress
-	// ctx ends when nobody waits for the upload any more.
-	ctx  context.Context
+	// slow is how long the server may take to sync, close or rename the file.
+	slow time.Duration
 	file *sftp.File
-	// streams write the file: that of first, and those that came by more.
-	streams []stream
-	more    chan stream
+	// created are the attributes of the file when it was opened, nil if the server does not tell.
+	created fs.FileInfo
+	// keepMode: the file that is written has permissions from before the upload.
+	keepMode bool
+
+	// from is the offset of the first write. The server has acknowledged the bytes before at, and
+	// synced those before synced.
+	from, at, synced int64
+	// syncs: the file can be synced. syncFailed: the server could not store some of it.
+	syncs, syncFailed bool
+
+	// streams write the file; the first is that of the session. Others arrive through more.
+	streams []*stream
+	more    chan *stream
 	turn    int
-	// stall ends the upload when nothing has happened for patience.
-	stall    *time.Timer
-	patience time.Duration
+	// widened: a further stream has written to the file. closeFailed: its close was refused.
+	widened, closeFailed atomic.Bool
+	// pending are the writes that are not acknowledged yet, in order.
+	pending []pendingWrite
+
+	// restart: an upload in place empties the file that it could not resume.
+	restart bool
+	// For uploads in place. exposed: the destination may have been written. delivered: the server
+	// has acknowledged its close, so that a lost connection changes nothing.
+	exposed, delivered atomic.Bool
 }
 
-// write adds the content from byte at on to the file that grows.
-func (w *writer) write(content io.Reader, at int64) (err error) {
-	if w.file, err = w.open(at); err != nil {
+type pendingWrite struct {
+	size int64
+	done <-chan error
+}
+
+func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
+
+func (w *writer) run(content io.Reader) error {
+	size := w.upload.Size
+	// A complete file is only opened to be synced: some servers empty a file that is opened again.
+	if w.from == 0 || w.from < size || w.syncs && w.synced < size {
+		if err := w.open(); err != nil {
+			return err
+		}
+		if err := w.write(content); err != nil {
+			return err
+		}
+	}
+	return w.finish()
+}
+
+// open opens the file to be written. A new file is created with the folders that it needs.
+func (w *writer) open() (err error) {
+	flags := os.O_WRONLY
+	if w.from == 0 {
+		flags |= os.O_CREATE | os.O_TRUNC
+	}
+	if w.inPlace() {
+		err = w.openInPlace(flags)
+	} else {
+		err = w.openFile(flags)
+	}
+	if isRefusal(err) {
+		return w.explainOpen(err)
+	}
+	if err != nil {
 		return err
 	}
-	if info, err := w.file.Stat(); err == nil && at == 0 {
-		// Who may not read the source may not read what there is of it either.
-		_ = w.session.Chmod(w.partial, w.mode(info.Mode().Perm(), nil)|0o200)
+	if w.created, err = w.file.Stat(); err != nil {
+		w.created = nil
+		return optional(err)
 	}
-	w.streams = []stream{{session: w.first, file: w.file, writing: new(sync.WaitGroup)}}
-	done := w.widen(at)
-	err = w.fill(content, at)
-	done()
-	if err != nil {
-		_ = w.file.Close() // it is opened anew
+	if w.created.Size() < w.from {
+		return startOver("the server has emptied the partial file")
 	}
-	return err
-}
-
-// fill keeps all streams full. What has arrived is told from time to time, and in the end.
-func (w *writer) fill(content io.Reader, at int64) (err error) {
-	var asked []chan answered
-	next, told := at, time.Now()
-	defer func() {
-		if w.ctx.Err() == nil {
-			w.progress.Confirmed(at, time.Time{})
-		}
-		for _, reply := range asked {
-			<-reply
-		}
-	}()
-	for at < w.upload.Size {
-		w.join()
-		for next < w.upload.Size && len(asked) < len(w.streams)*w.first.depth() && !w.finishing() {
-			reply, size, err := w.ask(content, next)
-			if err != nil {
-				return err
-			}
-			asked, next = append(asked, reply), next+size
-		}
-		if len(asked) == 0 {
-			return errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")
-		}
-		a := <-asked[0]
-		asked = asked[1:]
-		if a.err != nil {
-			return a.err
-		}
-		at += int64(a.size)
-		w.stall.Reset(w.patience)
-		if time.Since(told) > confirmEvery {
-			w.progress.Confirmed(at, time.Time{})
-			told = time.Now()
-		}
+	if perm := w.created.Mode().Perm(); w.from == 0 && perm != 0 && !w.keepMode {
+		// The partial file is as private as the source.
+		return optional(w.session.sftp.Chmod(w.partial, w.mode(perm)|0o200))
 	}
 	return nil
 }
 
-// ask has the next block written. The server is not to blame for what reading it takes.
-func (w *writer) ask(content io.Reader, from int64) (reply chan answered, size int64, err error) {
+func (w *writer) openFile(flags int) (err error) {
+	w.file, err = w.session.sftp.OpenFile(w.partial, flags)
+	if flags&os.O_CREATE == 0 || !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := optional(makeFolder(w.session, path.Dir(w.partial))); err != nil {
+		return err
+	}
+	w.file, err = w.session.sftp.OpenFile(w.partial, flags)
+	return err
+}
+
+// makeFolder creates a folder and its parents. Unlike MkdirAll, it needs no stat.
+func makeFolder(s *session, name string) error {
+	err := s.sftp.Mkdir(name)
+	if parent := path.Dir(name); errors.Is(err, fs.ErrNotExist) && parent != name {
+		if err := optional(makeFolder(s, parent)); err != nil {
+			return err
+		}
+		return s.sftp.Mkdir(name)
+	}
+	return err
+}
+
+// openInPlace opens the destination. A new file is created exclusively, unless it may replace one.
+func (w *writer) openInPlace(flags int) error {
+	d := w.upload
+	there, err := w.destination(w.session, d)
+	// FindSession has compared the file of an earlier attempt with the source.
+	compared := w.from > 0 || w.restart
+	own := compared || d.Session.Exposed && there.info != nil && there.info.Size() == 0
+	if e, ok := errors.AsType[*errcode.Error](err); err != nil && (!own || !ok || e.Code != errcode.DestExists) {
+		return err
+	}
+	if compared && there.missing {
+		return errInterrupted()
+	}
+	w.keepMode = d.Replace && !there.missing
+	exclusive := w.from == 0 && !own && !d.Replace
+	if exclusive {
+		flags |= os.O_EXCL
+	}
+	w.exposed.Store(true)
+	err = w.openFile(flags)
+	if !isRefusal(err) {
+		return err
+	}
+	w.exposed.Store(false)
+	if !exclusive {
+		return err
+	}
+	if there, err = w.destination(w.session, d); err != nil {
+		return err
+	}
+	if there.unknown() {
+		return errcode.Errorf(errcode.Status, "the server refuses to create the file and does not tell whether it exists; "+
+			"check the path, or use --if-exists overwrite")
+	}
+	// The server does not support exclusive creation.
+	w.exposed.Store(true)
+	err = w.openFile(flags &^ os.O_EXCL)
+	w.exposed.Store(!isRefusal(err))
+	return err
+}
+
+// explainOpen returns the error for a refused open. Some servers never open a file a second time.
+func (w *writer) explainOpen(refusal error) error {
+	if w.from == 0 {
+		switch {
+		case w.restart:
+			return errIncomplete("the upload was interrupted, and the server does not open its file again")
+		case w.inPlace():
+			return refusal
+		}
+		if there, err := lookup(w.session, w.partial); err != nil || there.info == nil {
+			return cmp.Or(err, refusal)
+		}
+	}
+	return startOver("the server does not open the partial file again")
+}
+
+// write writes the rest of the content.
+func (w *writer) write(content io.Reader) error {
+	w.streams = []*stream{{session: w.session, file: w.file}}
+	defer w.widen()()
+	err := w.fill(content)
+	for _, p := range w.pending {
+		<-p.done
+	}
+	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.SourceChanged && w.inPlace() {
+		// The upload ends here, and the open file is its own. The first error is the one to report.
+		_ = w.session.sftp.Remove(w.path)
+	}
+	if isRefusal(err) {
+		return w.explainWrite(err)
+	}
+	return err
+}
+
+// explainWrite returns the error for a refused write. A server that only writes new files from start
+// to end needs a new file; a server that is out of space keeps the partial file.
+func (w *writer) explainWrite(refusal error) error {
+	if w.widened.Load() {
+		w.client.keepInOrder(w.account)
+	}
+	if w.from == 0 || w.at > w.from {
+		return refusal
+	}
+	err := w.rewrite(w.dog.ctx, w.file, w.from-1)
+	if isRefusal(err) {
+		return startOver("the server does not resume a partial file")
+	}
+	return cmp.Or(err, refusal)
+}
+
+// rewrite writes one byte of the content again, which takes no space but needs random access.
+func (w *writer) rewrite(ctx context.Context, file *sftp.File, offset int64) error {
+	source, err := w.upload.Reread(ctx, offset, 1)
+	if err != nil {
+		return err
+	}
+	defer source.Close() //nolint:errcheck // it was only read
+	var b [1]byte
+	if _, err := io.ReadFull(source, b[:]); err != nil {
+		return err
+	}
+	_, err = file.WriteAt(b[:], offset)
+	return err
+}
+
+// fill keeps the streams busy until the server has acknowledged the whole content.
+func (w *writer) fill(content io.Reader) error {
+	due := time.Now().Add(minCheckpoint)
+	for next := w.from; next < w.upload.Size; {
+		// An upload in place goes on as long as it can, because the server may take a partial file.
+		ending := w.upload.Ending() && !w.inPlace()
+		// An early sync keeps the read-back short, and saves repeating one, on a link that breaks often.
+		early := w.syncs && (w.synced < w.from || w.synced == 0 && next >= window && w.upload.Size > 2*window)
+		if started := time.Now(); ending || early || started.After(due) {
+			if err := w.checkpoint(); err != nil {
+				return err
+			}
+			due = time.Now().Add(min(max(checkpointShare*time.Since(started), minCheckpoint), maxCheckpoint))
+		}
+		if ending {
+			return upload.Stopping().Err
+		}
+		w.join()
+		if err := w.await(len(w.streams)*w.session.depth() - 1); err != nil {
+			return err
+		}
+		size, err := w.writeBlock(content, next)
+		if err != nil {
+			return err
+		}
+		next += size
+	}
+	return w.await(0)
+}
+
+// await waits until no more than most writes are pending, and takes the responses that have arrived.
+func (w *writer) await(most int) error {
+	for len(w.pending) > most || len(w.pending) > 0 && len(w.pending[0].done) > 0 {
+		p := w.pending[0]
+		w.pending = w.pending[1:]
+		if err := <-p.done; err != nil {
+			return err
+		}
+		w.at += p.size
+		w.dog.allow(w.patience)
+	}
+	return nil
+}
+
+// writeBlock starts the write of the next block, and returns its size.
+func (w *writer) writeBlock(content io.Reader, offset int64) (int64, error) {
 	w.turn++
 	l := w.streams[w.turn%len(w.streams)]
-	size = min(int64(l.session.block), w.upload.Size-from)
+	size := min(int64(l.session.block), w.upload.Size-offset)
 	block := l.session.buffers.Get().(*[]byte)
-	w.stall.Stop()
-	_, err = io.ReadFull(content, (*block)[:size])
-	w.stall.Reset(w.patience)
+	w.dog.suspend()
+	_, err := io.ReadFull(content, (*block)[:size])
+	w.dog.allow(w.patience)
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
-	reply = make(chan answered, 1)
-	l.writing.Go(func() {
-		n, err := l.file.WriteAt((*block)[:size], from)
-		l.session.buffers.Put(block)
-		reply <- answered{size: n, err: err}
-	})
-	return reply, size, nil
-}
-
-func (w *writer) finishing() bool { return w.upload.Finishing != nil && w.upload.Finishing() }
-
-// open opens the file that grows; the first time it is made, with the folders it is in.
-func (w *writer) open(at int64) (*sftp.File, error) {
-	if at > 0 {
-		file, err := w.session.OpenFile(w.partial, os.O_WRONLY)
-		if errors.Is(err, fs.ErrNotExist) {
-			err = errcode.Errorf(errcode.SessionLost, "the server has lost what was sent")
-		}
-		return file, err
-	}
-	file, err := w.session.OpenFile(w.partial, os.O_WRONLY|os.O_CREATE)
-	if !errors.Is(err, fs.ErrNotExist) {
-		return file, err
-	}
-	if err := w.session.MkdirAll(path.Dir(w.partial)); err != nil {
-		return nil, err
-	}
-	return w.session.OpenFile(w.partial, os.O_WRONLY|os.O_CREATE)
-}
-
-// publish gives the file the time and permissions of the source, and its name.
-func (w *writer) publish() error {
-	info, err := w.file.Stat()
-	if err == nil && info.Size() != w.upload.Size {
-		err = errcode.Errorf(errcode.UploadIncomplete, "the server has %d bytes, %d were sent", info.Size(), w.upload.Size)
-	}
-	if _, can := w.session.HasExtension("fsync@openssh.com"); can && err == nil {
-		err = w.file.Sync()
-	}
-	if err = cmp.Or(err, w.file.Close()); err != nil {
+	l.writing.Add(1)
+	done := l.session.requests.start(panics.Func(w.dog.ctx, func() error {
+		defer l.writing.Done()
+		defer l.session.buffers.Put(block)
+		_, err := l.file.WriteAt((*block)[:size], offset)
 		return err
-	}
-	there, err := w.replaced(w.session, w.upload.Replace)
-	if err != nil {
-		return err
-	}
-	// Some servers keep neither, which is no reason to fail.
-	if mode := w.mode(info.Mode().Perm(), there); mode != info.Mode().Perm() {
-		_ = w.session.Chmod(w.partial, mode)
-	}
-	if modified := w.upload.Outgoing.SourcePin.Modified; !modified.IsZero() {
-		_ = w.session.Chtimes(w.partial, modified, modified)
-	}
-	return w.rename(there != nil)
+	}))
+	w.pending = append(w.pending, pendingWrite{size: size, done: done})
+	return size, nil
 }
 
-// mode is what a copy by sftp would have: the permissions of the file that it replaces, or
-// else those of the source, less what the server takes away from every new file. Its own
-// is one without the right to execute.
-func (w *writer) mode(own fs.FileMode, there fs.FileInfo) fs.FileMode {
-	if there != nil {
-		return there.Mode().Perm()
-	}
-	if w.upload.Mode == nil || w.upload.Mode() == 0 {
-		return own
-	}
-	return w.upload.Mode() & (own | own&0o444>>2)
-}
-
-// rename puts the file in its place. Without the extension of OpenSSH nothing is replaced.
-func (w *writer) rename(replace bool) error {
-	if _, can := w.session.HasExtension("posix-rename@openssh.com"); can && replace {
-		return w.session.PosixRename(w.partial, w.path)
-	}
-	if replace {
-		if err := w.session.Remove(w.path); err != nil {
+// checkpoint syncs the file if the server can, and reports the progress.
+func (w *writer) checkpoint() error {
+	if w.syncs || w.upload.Ending() {
+		if err := w.await(0); err != nil {
 			return err
 		}
 	}
-	err := w.session.Rename(w.partial, w.path)
-	if err != nil && !isLost(err) {
-		// Somebody else may have taken the name just now.
-		if _, taken := w.replaced(w.session, false); taken != nil {
-			return taken
-		}
+	if err := w.sync(); err != nil {
+		return err
 	}
-	return err
+	w.dog.suspend()
+	w.report()
+	w.dog.allow(w.patience)
+	return nil
+}
+
+// sync makes the acknowledged bytes durable. It is not repeated after an error: a second fsync
+// succeeds although the bytes are lost.
+func (w *writer) sync() error {
+	if !w.syncs || w.synced == w.at {
+		return nil
+	}
+	w.dog.allow(w.slow)
+	err := w.file.Sync()
+	if err == nil {
+		w.synced = w.at
+		return nil
+	}
+	status, ok := errors.AsType[*sftp.StatusError](err)
+	w.syncs, w.syncFailed = false, ok && status.FxCode() == sftp.ErrSSHFxFailure
+	return optional(err)
+}
+
+// report reports the acknowledged bytes, unless nobody waits for the upload any more.
+func (w *writer) report() {
+	switch {
+	case w.dog.ctx.Err() != nil:
+	case w.synced == w.at && w.progress.Synced != nil:
+		w.progress.Synced(w.at)
+	default:
+		w.progress.Confirmed(w.at, time.Time{})
+	}
 }

@@ -1,6 +1,7 @@
 package sftp
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/pkg/sftp"
 	"golang.org/x/crypto/ssh"
 
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -25,8 +27,7 @@ const (
 	// maxIdle is how many sessions are kept for an account.
 	maxIdle = 16
 	// window is how many bytes may be on their way in a channel. Every server moves
-	// smallBlock in one message; those that can say their limits move largeBlock, which
-	// costs less.
+	// smallBlock in one message; OpenSSH moves largeBlock, which costs less.
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
@@ -46,6 +47,10 @@ type session struct {
 	link    *link
 	channel *ssh.Session
 	sftp    *sftp.Client
+	// requests is where sftp writes.
+	requests *sequencer
+	// openSSH: the server is known to be that of OpenSSH.
+	openSSH bool
 	// block is how many bytes are moved in one message; buffers are of that size.
 	block   int
 	buffers sync.Pool
@@ -53,11 +58,18 @@ type session struct {
 	idle *time.Timer
 }
 
-// takesLarge tells that a server takes messages with largeBlock: it is OpenSSH, of 2021 or
-// later.
-func takesLarge(s *sftp.Client) bool {
-	_, large := s.HasExtension("limits@openssh.com")
-	return large
+// isOpenSSH reports whether a server is OpenSSH 8.6 or later with its own SFTP server. Other servers
+// offer some of its extensions, and sshd can run another program for SFTP.
+func isOpenSSH(conn *ssh.Client, s *sftp.Client) bool {
+	_, limits := s.HasExtension("limits@openssh.com")
+	_, lsetstat := s.HasExtension("lsetstat@openssh.com")
+	return limits && lsetstat && bytes.HasPrefix(conn.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
+}
+
+// syncs reports whether the server offers to write a file to its disk.
+func (s *session) syncs() bool {
+	_, can := s.sftp.HasExtension("fsync@openssh.com")
+	return can
 }
 
 // depth is how many requests fill the window, with some more that wait for room in it.
@@ -146,13 +158,14 @@ func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
 		if err := s.channel.RequestSubsystem("sftp"); err != nil {
 			return &errcode.Error{Code: errcode.StatusRetry, Message: "the server lets the user in, but offers no SFTP"}
 		}
-		if s.sftp, err = sftp.NewClientPipe(answers, requests); ctx.Err() != nil {
+		s.requests = newSequencer(requests)
+		if s.sftp, err = sftp.NewClientPipe(answers, s.requests); ctx.Err() != nil {
 			_ = s.channel.Close() // nobody waits for it any more
 		}
 		if err != nil {
 			return err
 		}
-		if takesLarge(s.sftp) {
+		if s.openSSH = isOpenSSH(l.client, s.sftp); s.openSSH {
 			s.block = largeBlock
 		}
 		return sftp.MaxPacketUnchecked(s.block)(s.sftp)
@@ -166,10 +179,8 @@ func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
 
 // within waits for something that knows no context; what it does then has no effect.
 func within(ctx context.Context, do func() error) error {
-	done := make(chan error, 1)
-	go func() { done <- do() }()
 	select {
-	case err := <-done:
+	case err := <-panics.Start(ctx, do):
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
@@ -213,7 +224,7 @@ func (c *Client) give(s *session) {
 	to := s.link.account
 	keep := len(c.idle[to]) < maxIdle
 	if keep {
-		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, func() { c.expire(s) })
+		s.idle = time.AfterFunc(c.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() { c.expire(s) }))
 		c.idle[to] = append(c.idle[to], s)
 	}
 	c.mu.Unlock()

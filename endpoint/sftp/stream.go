@@ -2,51 +2,117 @@ package sftp
 
 import (
 	"context"
+	"encoding/binary"
+	"io"
 	"os"
 	"sync"
 
 	"github.com/pkg/sftp"
+
+	"godwit/panics"
 )
 
 const (
-	// mostStreams is how many channels an upload uses by itself, and worthStream how many
-	// bytes must be left for one more.
+	// mostStreams is how many channels an upload uses by default, and worthStream how many bytes
+	// must be left for each of them.
 	mostStreams = 4
 	worthStream = 8 << 20
 )
 
-// inFlight is how many bytes of an upload to a server are under way at most.
-func inFlight(s *sftp.Client) int64 {
-	if takesLarge(s) {
-		return mostStreams * (window + 2*largeBlock)
-	}
-	return window + 2*smallBlock
+// sequencer is the writer of a session's requests. It lets calls of the library, each of which
+// blocks until its response arrives, overlap and still reach the server in order.
+//
+// File.ReadFromWithConcurrency keeps the order too, but does not tell what is acknowledged, locks
+// out Sync until it returns, and cannot share one source among several channels.
+type sequencer struct {
+	io.WriteCloser
+	// left is the number of bytes that are missing of the current packet. The library holds a lock
+	// from the first Write of a packet to the last.
+	left int
+	// begun receives a value when a packet begins.
+	begun chan struct{}
 }
 
-// stream writes some blocks of an upload. A channel moves no more than its window in a round
-// trip, so that a distant server wants several.
+func newSequencer(requests io.WriteCloser) *sequencer {
+	return &sequencer{WriteCloser: requests, begun: make(chan struct{}, 1)}
+}
+
+// Write implements io.Writer.
+func (q *sequencer) Write(p []byte) (int, error) {
+	const lengthSize = 4
+	if q.left <= 0 && len(p) >= lengthSize {
+		q.left = lengthSize + int(binary.BigEndian.Uint32(p))
+		select {
+		case q.begun <- struct{}{}:
+		default:
+		}
+	}
+	q.left -= len(p)
+	return q.WriteCloser.Write(p)
+}
+
+// start runs call, which sends one request and must not panic, in a new goroutine. It returns when
+// no later request can overtake that one. Only one goroutine may begin requests in the session.
+func (q *sequencer) start(call func() error) <-chan error {
+	select {
+	case <-q.begun:
+	default:
+	}
+	done, ended := make(chan error, 1), make(chan struct{})
+	go func() {
+		done <- call()
+		close(ended)
+	}()
+	select {
+	case <-q.begun:
+	case <-ended:
+	}
+	return done
+}
+
+// stream writes some blocks of an upload, in order. A channel moves no more than its window in a
+// round trip, so a distant server needs several.
 type stream struct {
 	session *session
 	file    *sftp.File
-	// writing are the blocks that are on their way.
-	writing *sync.WaitGroup
-	// end gives the session back.
+	// writing counts the writes that wait for a response.
+	writing sync.WaitGroup
+	// end closes the file and gives the session back.
 	end func()
 }
 
-// widen opens further streams in the background, for what follows byte at. The returned
-// function closes them. Of other servers than OpenSSH nobody knows what they make of a file
-// that several sessions write.
-func (w *writer) widen(at int64) (done func()) {
-	ctx, cancel := context.WithCancel(w.ctx)
+// keepInOrder makes further uploads to an account use one stream.
+func (c *Client) keepInOrder(to account) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.inOrder == nil || len(c.inOrder) >= maxInOrder {
+		c.inOrder = map[account]bool{}
+	}
+	c.inOrder[to] = true
+}
+
+// maxInOrder is the limit for the accounts that keepInOrder remembers.
+const maxInOrder = 1024
+
+// mayWiden reports whether several streams may write the file, and so out of order. That takes
+// OpenSSH, a temporary file, and a size by which a server that appends is found out.
+func (w *writer) mayWiden() bool {
+	w.client.mu.Lock()
+	defer w.client.mu.Unlock()
+	return w.session.openSSH && !w.inPlace() && w.created != nil && !w.client.inOrder[w.account]
+}
+
+// widen opens further streams in the background. The returned function closes them.
+func (w *writer) widen() (done func()) {
+	ctx, cancel := context.WithCancel(w.dog.ctx)
 	var opening sync.WaitGroup
-	if w.first.block == largeBlock {
-		opening.Go(func() {
-			for n := 2; n <= mostStreams && w.upload.Size-at > int64(n)*worthStream && w.mayHave(n); n++ {
+	if w.mayWiden() {
+		opening.Go(panics.Guard(ctx, func() {
+			for n := 2; n <= mostStreams && w.upload.Size-w.from > int64(n)*worthStream && w.mayHave(n); n++ {
 				l, err := w.openStream(ctx)
 				if err != nil {
 					w.count(n - 1)
-					return // it goes on with those there are
+					return // the upload goes on with the streams that it has
 				}
 				select {
 				case w.more <- l:
@@ -55,7 +121,7 @@ func (w *writer) widen(at int64) (done func()) {
 					return
 				}
 			}
-		})
+		}))
 	}
 	return func() {
 		cancel()
@@ -64,7 +130,7 @@ func (w *writer) widen(at int64) (done func()) {
 	}
 }
 
-// mayHave tells whether there may be n streams now.
+// mayHave reports whether there may be n streams now.
 func (w *writer) mayHave(n int) bool {
 	w.count(n)
 	if w.upload.AtATime(mostStreams) >= n {
@@ -80,37 +146,45 @@ func (w *writer) count(n int) {
 	}
 }
 
-func (w *writer) openStream(ctx context.Context) (stream, error) {
+// openStream opens the file in another session and writes its first byte again. Even OpenSSH may
+// serve a file system without random access. One that refuses the write gets no further stream; one
+// that appends the byte gets a file of the wrong size, which is never published.
+func (w *writer) openStream(ctx context.Context) (*stream, error) {
 	s, _, err := w.client.session(ctx, w.account)
 	if err != nil {
-		return stream{}, err
+		return nil, err
 	}
-	var file *sftp.File
+	l := &stream{session: s}
 	err = within(ctx, func() (err error) {
-		file, err = s.sftp.OpenFile(w.partial, os.O_WRONLY)
-		return err
+		if l.file, err = s.sftp.OpenFile(w.partial, os.O_WRONLY); err != nil {
+			return err
+		}
+		w.widened.Store(true)
+		return w.rewrite(ctx, l.file, 0)
 	})
 	if err != nil {
 		w.client.end(s)
-		return stream{}, err
+		return nil, err
 	}
-	stop := context.AfterFunc(w.ctx, func() { w.client.end(s) })
-	writing := new(sync.WaitGroup)
-	return stream{session: s, file: file, writing: writing, end: func() {
-		writing.Wait()
-		err := file.Close()
+	stop := context.AfterFunc(w.dog.ctx, panics.Guard(ctx, func() { w.client.end(s) }))
+	l.end = func() {
+		l.writing.Wait()
+		err := l.file.Close()
+		if isRefusal(err) {
+			w.closeFailed.Store(true)
+		}
 		switch {
-		case !stop(): // it has ended
+		case !stop(): // the session has ended
 		case err == nil:
 			w.client.give(s)
 		default:
 			w.client.end(s)
 		}
-	}}, nil
+	}
+	return l, nil
 }
 
-// join takes a stream that is ready, and leaves those that the server's host has no room for
-// any more.
+// join takes a stream that is ready, and ends those that exceed the connections allowed to the host.
 func (w *writer) join() {
 	select {
 	case l := <-w.more:

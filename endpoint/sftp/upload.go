@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/url"
 	"path"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/pkg/sftp"
@@ -15,22 +17,28 @@ import (
 	"godwit/endpoint"
 	"godwit/endpoint/network"
 	"godwit/endpoint/upload"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
-// Uploads. The content grows under a name of its own beside the target, whose name it gets
-// when it is whole: that name is the session.
+// An upload writes a temporary file beside the destination and renames it when it is complete. The
+// URL of that file is the session. An upload in place writes the destination itself and has no
+// session URL, so nothing ever discards the destination.
+//
+// Only open, write and close are required of a server. Every other request may be refused.
 
-// partSuffix ends the name of a file that grows, as it does on this side; maxName is how
-// long a name may be in bytes.
 const (
+	// partSuffix ends the name of a temporary file. oldSuffix, which is shorter, ends the name of
+	// a file that is moved aside to be replaced.
 	partSuffix = ".godwit-part"
-	maxName    = 255
+	oldSuffix  = ".godwit-old"
+	// maxName is the limit for a file name, in bytes.
+	maxName = 255
 )
 
-// Probe returns the one protocol that there is.
+// Probe returns the only protocol of sftp:// URLs.
 func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
 	return upload.Choice{Protocol: remote.ProtocolSFTP, Reason: "the URL says so"}, nil
 }
@@ -39,12 +47,15 @@ func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.
 type target struct {
 	host    string
 	account account
-	// path is that of the target, partial the one under which the content grows.
+	// path is the destination. partial is the file that is written: the temporary file, or path.
 	path, partial string
 }
 
-// targetOf reads the URLs of an upload; session is that of the file that grows.
+// targetOf parses the URLs of an upload. session is the URL of the temporary file, "" for none.
 func (c *Client) targetOf(d *upload.Upload, session string) (target, *upload.Failure) {
+	if session == "" {
+		session = d.URL
+	}
 	at, err := url.Parse(d.URL)
 	growing, err2 := url.Parse(session)
 	if err != nil || err2 != nil {
@@ -54,19 +65,22 @@ func (c *Client) targetOf(d *upload.Upload, session string) (target, *upload.Fai
 	return target{host: growing.Host, account: to, path: pathOf(at), partial: pathOf(growing)}, nil
 }
 
-// OpenSession chooses a name under which the content is to grow. Nothing is made yet, which
-// nobody would know of after a crash.
+// OpenSession checks the destination and chooses the name of the temporary file. It creates
+// nothing, because a crash before the name is recorded would leave that file behind.
 func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Opened, *upload.Failure) {
-	t, f := c.targetOf(d, d.URL)
+	t, f := c.targetOf(d, "")
 	if f != nil {
 		return upload.Opened{}, f
 	}
-	err := c.in(ctx, t.account, func(s *sftp.Client) error {
-		_, err := t.replaced(s, d.Replace)
+	err := c.in(ctx, t.account, func(s *session, _ *watchdog) error {
+		_, err := t.destination(s, d)
 		return err
 	})
 	if err != nil {
 		return upload.Opened{}, t.failed(ctx, err)
+	}
+	if d.Outgoing.InPlace {
+		return upload.Opened{}, nil
 	}
 	u, err := url.Parse(d.URL)
 	if err != nil {
@@ -86,124 +100,186 @@ func partialName(name string) string {
 	return "." + name + end
 }
 
-// FindSession asks how much the server has. Of what was on its way when a connection broke,
-// later bytes may be there without earlier ones: these are sent again.
-func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Found, *upload.Failure) {
-	t, f := c.targetOf(d, d.Session.URL)
-	if f != nil {
-		return upload.Found{}, f
-	}
-	var found upload.Found
-	err := c.in(ctx, t.account, func(s *sftp.Client) error {
-		info, err := s.Stat(t.partial)
-		switch {
-		case err == nil:
-			found.Offset = min(max(d.Session.Offset, info.Size()-inFlight(s)), info.Size(), d.Size)
-		case errors.Is(err, fs.ErrNotExist):
-			var there fs.FileInfo
-			if there, err = standing(s, t.path); err == nil && renamed(d, there) {
-				found.Answer = answerOf(d)
-			}
-		}
-		return err
-	})
-	if err != nil {
-		return upload.Found{}, t.failed(ctx, err)
-	}
-	return found, nil
-}
-
-// renamed tells that the target is the content, whose renaming was answered to nobody.
-// Where it may have replaced a file, that must not be taken for it.
-func renamed(d *upload.Upload, there fs.FileInfo) bool {
-	return there != nil && there.Size() == d.Size && there.ModTime().Unix() == d.Outgoing.SourcePin.Modified.Unix() &&
-		(!d.Replace || d.Session.Offset > 0)
-}
-
 func answerOf(d *upload.Upload) *upload.Answer {
 	return &upload.Answer{Shown: remote.Response{ActualURL: locator.RedactURL(d.URL)}}
 }
 
-// Discard removes the file that an upload has left.
-func (c *Client) Discard(ctx context.Context, d *upload.Upload, session string) *errcode.Error {
-	t, f := c.targetOf(d, session)
+// Discard removes the temporary file of an upload.
+func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *errcode.Error {
+	t, f := c.targetOf(d, url)
 	if f != nil {
 		return f.Err
 	}
-	err := c.in(ctx, t.account, func(s *sftp.Client) error { return s.Remove(t.partial) })
+	if t.partial == t.path {
+		return nil
+	}
+	err := c.in(ctx, t.account, func(s *session, _ *watchdog) error { return s.sftp.Remove(t.partial) })
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return t.failed(ctx, err).Err
 }
 
-// in does something short in a session. One that was kept may have ended meanwhile.
-func (c *Client) in(ctx context.Context, to account, do func(*sftp.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, openTimeout)
-	defer cancel()
+// watchdog cancels its context when a server makes no progress.
+type watchdog struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	timer  *time.Timer
+}
+
+// newWatchdog returns a watchdog that waits for openTimeout. The caller stops it.
+func newWatchdog(parent context.Context) *watchdog {
+	ctx, cancel := context.WithCancelCause(parent)
+	return &watchdog{ctx: ctx, cancel: cancel, timer: time.AfterFunc(openTimeout, panics.Guard(ctx, func() {
+		cancel(errcode.Errorf(errcode.Stall, "the server has stopped responding"))
+	}))}
+}
+
+// allow gives the server d from now on.
+func (w *watchdog) allow(d time.Duration) { w.timer.Reset(d) }
+
+// suspend stops the clock until allow is called, for work that does not depend on the server.
+func (w *watchdog) suspend() { w.timer.Stop() }
+
+func (w *watchdog) stop() {
+	w.timer.Stop()
+	w.cancel(nil)
+}
+
+// in calls do with a session. If an idle session turns out to have ended, do is called again.
+func (c *Client) in(ctx context.Context, to account, do func(*session, *watchdog) error) error {
 	for {
-		s, kept, err := c.session(ctx, to)
+		s, kept, err := c.sessionSoon(ctx, to)
 		if err != nil {
 			return err
 		}
-		err = within(ctx, func() error { return do(s.sftp) })
-		if ctx.Err() == nil && !isLost(err) {
+		dog := newWatchdog(ctx)
+		err = within(dog.ctx, func() error { return do(s, dog) })
+		canceled := context.Cause(dog.ctx)
+		dog.stop()
+		if canceled == nil && !isLost(err) && panics.From(err) == nil {
 			c.give(s)
 			return err
 		}
 		c.end(s)
-		if !kept || ctx.Err() != nil {
+		switch {
+		case canceled != nil:
+			return canceled
+		case !kept || !isLost(err):
 			return err
 		}
 	}
 }
 
-// standing says what has a path, nil for nothing. A link is what it leads to.
-func standing(s *sftp.Client, path string) (fs.FileInfo, error) {
-	info, err := s.Lstat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil
-	case err == nil && info.Mode()&fs.ModeSymlink != 0:
-		if to, err := s.Stat(path); err == nil {
-			return to, nil
-		}
-	}
-	return info, err
+// sessionSoon is session, limited to openTimeout.
+func (c *Client) sessionSoon(ctx context.Context, to account) (s *session, kept bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	return c.session(ctx, to)
 }
 
-// replaced returns the file whose place the content will take, nil for none, or says why it
-// must not.
-func (t *target) replaced(s *sftp.Client, allowed bool) (fs.FileInfo, error) {
-	there, err := standing(s, t.path)
+// isRefusal reports whether the server has responded to a request with an error status.
+func isRefusal(err error) bool {
+	if _, own := errors.AsType[*errcode.Error](err); own {
+		return false
+	}
+	_, status := errors.AsType[*sftp.StatusError](err)
+	return status || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
+}
+
+// optional returns the error of a request that the server may refuse, or nil for a refusal.
+func optional(err error) error {
+	if isRefusal(err) {
+		return nil
+	}
+	return err
+}
+
+// entry is what a server tells about a path. Both fields are zero if it refuses to tell.
+type entry struct {
+	info    fs.FileInfo
+	missing bool
+}
+
+func (e entry) unknown() bool { return e.info == nil && !e.missing }
+
+// lookup asks for a path with lstat, stat or a listing of its folder, whichever the server allows.
+// It follows a symbolic link unless the link is broken.
+func lookup(s *session, name string) (entry, error) {
+	info, err := s.sftp.Lstat(name)
 	switch {
-	case err != nil || there == nil:
+	case err == nil && info.Mode()&fs.ModeSymlink != 0:
+		if to, err := s.sftp.Stat(name); err == nil {
+			info = to
+		}
+	case isRefusal(err) && !errors.Is(err, fs.ErrNotExist):
+		info, err = s.sftp.Stat(name)
+	}
+	if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+		info, err = listed(s, name)
+	}
+	if err != nil {
+		return entry{missing: errors.Is(err, fs.ErrNotExist)}, optional(err)
+	}
+	return entry{info: info}, nil
+}
+
+func listed(s *session, name string) (fs.FileInfo, error) {
+	all, err := s.sftp.ReadDir(path.Dir(name))
+	if err != nil {
 		return nil, err
-	case there.IsDir():
-		return nil, errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
-	case !allowed:
-		return nil, errcode.Errorf(errcode.DestExists, "the server has a file of that name")
+	}
+	for _, info := range all {
+		if info.Name() == path.Base(name) {
+			return info, nil
+		}
+	}
+	return nil, fs.ErrNotExist
+}
+
+// destination looks up the destination, and fails if the upload must not write there.
+func (t *target) destination(s *session, d *upload.Upload) (entry, error) {
+	there, err := lookup(s, t.path)
+	switch {
+	case err != nil, there.missing:
+		return there, err
+	case there.info != nil && there.info.IsDir():
+		return there, errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
+	case d.Replace:
+	case there.info != nil:
+		return there, errcode.Errorf(errcode.DestExists, "the server has a file of that name")
+	case !d.Outgoing.InPlace && !s.openSSH:
+		// The protocol forbids a rename to replace a file, but many servers do it.
+		return there, errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
+			"check the path, or use --inplace or --if-exists overwrite")
 	}
 	return there, nil
 }
 
-// failed says why the server did not do something.
+// failed describes why a request of an upload failed.
 func (t *target) failed(ctx context.Context, err error) *upload.Failure {
-	var e *errcode.Error
-	var status *sftp.StatusError
 	switch {
-	case errors.As(err, &e): // that of the content too
+	case panics.From(err) != nil:
+		return upload.Crashed(err)
+	case !isRefusal(err):
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist):
 		text := "the server does not let this user write there"
 		if strings.HasPrefix(t.path, "/") {
 			text += "; a path in the home folder is written sftp://HOST/~/PATH"
 		}
+		if t.partial != t.path {
+			text += "; if the server accepts only certain file names, use --inplace"
+		}
 		err = errcode.Errorf(errcode.Status, "%s", text)
-	case isLost(err):
-	case errors.As(err, &status):
+	default:
 		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full")
 	}
-	e = network.Describe(ctx, err, t.host)
+	e := network.Describe(ctx, err, t.host)
 	e.Op = "send"
 	return &upload.Failure{Err: e}
+}
+
+// startOver returns the error that makes an upload start again with a new temporary file.
+func startOver(format string, args ...any) error {
+	return &errcode.Error{Code: errcode.SessionLost, Message: fmt.Sprintf(format, args...)}
 }

@@ -17,6 +17,7 @@ import (
 	"godwit/endpoint/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -38,6 +39,9 @@ func newSending(c *sftp.Client, url string, content []byte) *sending {
 		Open: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 			return io.NopCloser(io.TeeReader(bytes.NewReader(content[offset:offset+length]), counter{&s.read})), nil
 		},
+		OpenQuietly: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+			return io.NopCloser(bytes.NewReader(content[offset : offset+length])), nil
+		},
 	}
 	return s
 }
@@ -49,26 +53,38 @@ func (c counter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// once goes on from what the server has, as every owner of the transfer does.
-func (s *sending) once(t *testing.T) *upload.Failure {
+// once makes one attempt, with the requests and the state that package transfer has for it.
+func (s *sending) once(t *testing.T) (f *upload.Failure) {
 	t.Helper()
-	if s.Session.URL == "" {
+	defer func() {
+		if f != nil && f.Err.Code == errcode.SessionLost {
+			if e := s.client.Discard(t.Context(), &s.Upload, s.Session.URL); e != nil {
+				t.Log(e)
+			}
+			s.Session = remote.Session{Exposed: s.Session.Exposed}
+		}
+	}()
+	var found upload.Found
+	if s.Session.URL == "" && !s.Session.Exposed {
 		opened, f := s.client.OpenSession(t.Context(), &s.Upload)
 		if f != nil {
 			return f
 		}
 		s.Session = opened.Session
-	}
-	found, f := s.client.FindSession(t.Context(), &s.Upload)
-	if f != nil || found.Answer != nil {
+	} else if found, f = s.client.FindSession(t.Context(), &s.Upload); f != nil || found.Answer != nil {
 		return f
 	}
 	if found.Offset < s.Session.Offset {
-		t.Fatalf("the server has %d bytes, it had %d", found.Offset, s.Session.Offset)
+		return &upload.Failure{Err: errcode.Errorf(errcode.SessionLost, "the server has %d bytes", found.Offset)}
 	}
-	_, f = s.client.Send(t.Context(), &s.Upload, found.Offset, upload.Progress{
+	s.Session.Offset = found.Offset
+	// Like the sender, Send sees the session as it was when it began.
+	d := s.Upload
+	_, f = s.client.Send(t.Context(), &d, found.Offset, upload.Progress{
 		Confirmed: func(offset int64, _ time.Time) { s.Session.Offset = max(s.Session.Offset, offset) },
+		Synced:    func(offset int64) { s.Session.Offset, s.Session.Synced = max(s.Session.Offset, offset), offset },
 	})
+	s.Session.Exposed = s.Session.Exposed || f != nil && f.Unknown
 	return f
 }
 
@@ -121,7 +137,7 @@ func TestUploadGoesOn(t *testing.T) {
 		s.client.Close() // another node has other connections
 	}
 	s.CutAfter.Store(0)
-	up.must(t, filepath.Join(filepath.Dir(s.path), "up"), content) // the answer may be lost
+	up.must(t, filepath.Join(filepath.Dir(s.path), "up"), content) // as if the response was lost
 	if most := int64(len(content) + breaks*4<<20); breaks == 0 || up.read.Load() > most {
 		t.Errorf("%d bytes were read, %d are enough after %d breaks", up.read.Load(), most, breaks)
 	}

@@ -96,6 +96,11 @@ func Stopping() *Failure {
 	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")}
 }
 
+// Crashed is the failure of an upload that has panicked; err is from package panics.
+func Crashed(err error) *Failure {
+	return &Failure{Err: &errcode.Error{Code: errcode.Internal, Op: "send", Message: "the upload has crashed", Err: err}}
+}
+
 // Ending tells that no other request with content is to be begun.
 func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
 

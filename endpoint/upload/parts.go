@@ -2,9 +2,11 @@ package upload
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sync"
 
+	"godwit/panics"
 	"godwit/transfer/remote"
 )
 
@@ -53,15 +55,15 @@ func (p *parts) workers() int {
 // Run sends parts until there are none left, or one has failed; those under way
 // then are finished, for their bytes would be lost. It returns all parts, in
 // order.
-func (p *parts) Run(sent func(remote.SessionPart)) ([]remote.SessionPart, *Failure) {
-	p.start(sent)
+func (p *parts) Run(ctx context.Context, sent func(remote.SessionPart)) ([]remote.SessionPart, *Failure) {
+	p.start(ctx, sent)
 	p.running.Wait()
 	slices.SortFunc(p.have, func(a, b remote.SessionPart) int { return cmp.Compare(a.Number, b.Number) })
 	return p.have, p.failure
 }
 
 // start begins as many workers as there may be more.
-func (p *parts) start(sent func(remote.SessionPart)) {
+func (p *parts) start(ctx context.Context, sent func(remote.SessionPart)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.Missing) > 0 && p.failure == nil {
@@ -69,7 +71,7 @@ func (p *parts) start(sent func(remote.SessionPart)) {
 			p.count(-1)
 			return
 		}
-		p.running.Go(func() { p.work(sent) })
+		p.running.Go(func() { p.supervise(ctx, sent) })
 	}
 }
 
@@ -81,7 +83,19 @@ func (p *parts) count(n int) {
 	}
 }
 
-func (p *parts) work(sent func(remote.SessionPart)) {
+// supervise runs a worker. Its panic fails the upload, so that no incomplete set of parts is returned
+// as complete.
+func (p *parts) supervise(ctx context.Context, sent func(remote.SessionPart)) {
+	err := panics.Call(ctx, func() error {
+		p.work(ctx, sent)
+		return nil
+	})
+	if err != nil {
+		p.done(remote.SessionPart{}, Crashed(err))
+	}
+}
+
+func (p *parts) work(ctx context.Context, sent func(remote.SessionPart)) {
 	for {
 		part, ok := p.next()
 		if !ok {
@@ -90,7 +104,7 @@ func (p *parts) work(sent func(remote.SessionPart)) {
 		if f := p.send(&part); p.done(part, f) {
 			sent(part)
 		}
-		p.start(sent)
+		p.start(ctx, sent)
 	}
 }
 

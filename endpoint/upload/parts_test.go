@@ -3,6 +3,7 @@ package upload
 import (
 	"testing"
 
+	"godwit/panics"
 	"godwit/transfer/remote"
 )
 
@@ -19,5 +20,15 @@ func TestPartsInFlightAreBounded(t *testing.T) {
 		if got := NewParts(d, 3, 64<<20, nil).workers(); got != tc.want {
 			t.Errorf("%+v: %d", tc, got)
 		}
+	}
+}
+
+func TestPanicOfPartFailsUpload(t *testing.T) {
+	var reported *panics.Error
+	ctx := panics.WithSupervisor(t.Context(), func(e *panics.Error) { reported = e })
+	d := &Upload{Size: 20, Session: remote.Session{PartSize: 10}}
+	_, f := NewParts(d, 1, 100, func(*remote.SessionPart) *Failure { panic("broken") }).Run(ctx, func(remote.SessionPart) {})
+	if f == nil || reported == nil || panics.From(f.Err) != reported {
+		t.Errorf("%+v, %v", f, reported)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"godwit/endpoint/answers"
 	"godwit/endpoint/location"
 	"godwit/endpoint/network"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -107,9 +108,9 @@ func (r *Reply) Refused() *Failure {
 // read takes what is kept of an answer's body. That the rest does not come is no
 // failure: the status counts.
 func (r *Reply) read(x *network.Exchange, stall time.Duration) {
-	most := time.AfterFunc(answerTimeout, func() { x.Cancel(network.ErrStall) })
+	most := time.AfterFunc(answerTimeout, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer most.Stop()
-	watch := time.AfterFunc(stall, func() { x.Cancel(network.ErrStall) })
+	watch := time.AfterFunc(stall, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer watch.Stop()
 	body, err := io.ReadAll(io.LimitReader(&touching{x.Response.Body, watch, stall}, MaxAnswer+1))
 	r.Body, r.size, r.Broken = body, x.Response.ContentLength, err != nil

@@ -45,6 +45,9 @@ type Upload struct {
 	// Open delivers length bytes of the content from offset on. A
 	// *errcode.Error of it is what the call fails with.
 	Open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
+	// OpenQuietly is Open for bytes that are not sent: they are neither counted nor limited. It may
+	// be nil; see [Upload.Reread].
+	OpenQuietly func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 	// Finishing tells that no further request with content is to be begun; nil
 	// for never. Send then fails with server.stopping.
 	Finishing func() bool
@@ -54,6 +57,14 @@ type Upload struct {
 	// Connected is told how many connections with content there are, one more before
 	// MostConnections is asked whether it may be opened; nil if nobody wants to know.
 	Connected func(n int)
+}
+
+// Reread returns length bytes of the content from offset on, to compare them with the server's.
+func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	if d.OpenQuietly == nil {
+		return d.Open(ctx, offset, length)
+	}
+	return d.OpenQuietly(ctx, offset, length)
 }
 
 // AtATime is how many requests with content there may be at a time, where the protocol
@@ -76,6 +87,9 @@ func (d *Upload) AtATime(own int) int {
 type Progress struct {
 	// Confirmed says that the server has the first offset bytes.
 	Confirmed func(offset int64, expires time.Time)
+	// Synced is Confirmed for bytes that the server has written to its disk. If it is nil, Confirmed
+	// is called instead.
+	Synced func(offset int64)
 	// PartSent says that it has one part more; its CRC64 is not set.
 	PartSent func(remote.SessionPart)
 }

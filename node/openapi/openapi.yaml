@@ -1806,6 +1806,9 @@ components:
         expectContinue:
           type: boolean
           description: 'Sends Expect: 100-continue.'
+        inplace:
+          type: boolean
+          description: 'Writes to an SFTP server under the final name, without a temporary file.'
         presigned:
           $ref: '#/components/schemas/Presigned'
           description: 'Input only; belongs to s3-presigned.'

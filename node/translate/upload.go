@@ -41,6 +41,7 @@ func toOutgoing(m *pb.Upload) request.Outgoing {
 		RepeatUnsafe:   m.GetRepeatUnsafe(),
 		DigestHeaders:  m.GetDigestHeaders(),
 		Expect:         m.GetExpectContinue(),
+		InPlace:        m.GetInplace(),
 		AllowedHosts:   m.GetAllowedHosts(),
 		Presigned: request.Presigned{
 			PartURLs:    m.GetPresigned().GetPartUrls(),
@@ -76,6 +77,7 @@ func fromUpload(st *transfer.State) *pb.Upload {
 		RepeatUnsafe:   o.RepeatUnsafe,
 		DigestHeaders:  o.DigestHeaders,
 		ExpectContinue: o.Expect,
+		Inplace:        o.InPlace,
 		AllowedHosts:   o.AllowedHosts,
 		Spooled:        o.Spooled,
 		Name:           o.Name,

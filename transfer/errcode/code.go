@@ -153,6 +153,7 @@ const (
 	UploadTooLarge   Code = "upload.too_large"
 	UploadProtocol   Code = "upload.protocol"
 	UploadIncomplete Code = "upload.incomplete"
+	UploadRename     Code = "upload.rename_refused"
 
 	Attention       Code = "attention.expired"
 	Unsatisfied     Code = "completion.unsatisfied"

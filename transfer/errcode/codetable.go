@@ -148,6 +148,7 @@ var codeTable = [...]Info{
 	{UploadTooLarge, Permanent, "REQUEST_ENTITY_TOO_LARGE", exitFailed, 502, "Send less, or ask the server's operator for a higher limit: it does not take an upload of this size."},
 	{UploadProtocol, Permanent, "UNEXPECTED_SERVER_ERROR", exitFailed, 502, "Choose another protocol, or auto: the server does not speak this one as it should."},
 	{UploadIncomplete, Permanent, "UNKNOWN", exitFailed, 502, "Look at what the server has: it took the upload for complete with another length."},
+	{UploadRename, Permanent, "UNKNOWN", exitFailed, 502, "Use --inplace, which writes under the final name, or ask the server's operator to allow renaming."},
 
 	{Attention, Permanent, "TIMEOUT", exitFailed, 502, "Give it a working URL or working credentials, then retry it: nobody attended to it in time."},
 	{Unsatisfied, Permanent, "UNKNOWN", exitFailed, 500, "Look at the members that did not complete, then retry the group."},

@@ -18,6 +18,8 @@ type Session struct {
 	// CRC-64/NVME. It never decreases.
 	Offset int64
 	CRC64  uint64
+	// Synced is how many of these bytes an SFTP server has written to its disk.
+	Synced int64
 	// Parts are the parts that were sent out of order, by number.
 	Parts []SessionPart
 	// PartSize is the size of such parts, 0 for bytes in order; Concatenate: each part is an
@@ -32,6 +34,8 @@ type Session struct {
 	Expires time.Time
 	// Sent: the request with all content was made, and may have been carried out.
 	Sent bool
+	// Exposed: an earlier attempt of an upload in place may have written the destination.
+	Exposed bool
 }
 
 // SessionPart is a part that the server has. Ref is its ETag, or the URL of an upload of its own.

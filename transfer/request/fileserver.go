@@ -38,7 +38,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 // checkFileTarget is the part of checkFileServer for uploads alone.
 func checkFileTarget(s *Spec) *errcode.Error {
 	o := s.Outgoing
-	o.SourcePin, o.Name = Pin{}, ""
+	o.SourcePin, o.Name, o.InPlace, o.RepeatUnsafe = Pin{}, "", false, false
 	switch {
 	case o.needsHTTP():
 		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and keys belong to uploads to http:// and https:// URLs")

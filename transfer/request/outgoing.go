@@ -29,6 +29,8 @@ type Outgoing struct {
 	DigestHeaders bool
 	// Expect asks for leave before the body is sent (RFC 9110, section 10.1.1).
 	Expect bool
+	// InPlace writes to an SFTP server under the final name, without a temporary file.
+	InPlace bool
 	// AllowedHosts are origins, such as https://h:8443, to which content and headers
 	// may go besides that of the destination.
 	AllowedHosts []string

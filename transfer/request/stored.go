@@ -13,6 +13,9 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 	if s.Direction != Upload || !locator.InStore(s.Source) || !locator.IsObject(s.Destination) {
 		return nil
 	}
+	if err := checkInPlace(s); err != nil {
+		return err
+	}
 	if s.Outgoing.needsHTTP() {
 		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and keys belong to uploads to http:// and https:// URLs")
 	}

@@ -41,7 +41,7 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 		return nil
 	}
 	for _, step := range [...]func(*Spec) *errcode.Error{
-		refuseDownloadFields, normalizeForm, normalizeProtocol, checkName, checkUploadPartSize, checkIdempotencyKey, normalizeAllowedHosts, normalizePresigned,
+		refuseDownloadFields, normalizeForm, normalizeProtocol, checkInPlace, checkName, checkUploadPartSize, checkIdempotencyKey, normalizeAllowedHosts, normalizePresigned,
 	} {
 		if err := step(s); err != nil {
 			return err
@@ -117,6 +117,13 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 		if remote.Idempotent(method) {
 			o.Protocol = remote.ProtocolPut
 		}
+	}
+	return nil
+}
+
+func checkInPlace(s *Spec) *errcode.Error {
+	if s.Outgoing.InPlace && !locator.OnFileServer(s.Destination) {
+		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to an sftp:// URL can be written in place")
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ type uploadFlags struct {
 	related               bool
 	keyGiven              bool
 	protocol, key         string
-	repeatUnsafe          bool
+	repeatUnsafe, inPlace bool
 	digestHeaders, expect bool
 	allowedHosts          []string
 	presigned             string
@@ -68,6 +68,7 @@ func (f *uploadFlags) add(cmd *cobra.Command) {
 	fs.StringArrayVar(&f.allowedHosts, "allow-upload-host", nil, "another `server`, such as https://upload.example.com, to which the URL's server may send content and headers on (repeat)")
 	fs.StringVar(&f.presigned, "presigned", "", "JSON `file` with the signed URLs for s3-presigned: partUrls, completeUrl, abortUrl and objectUrl")
 	fs.Var(&f.partSize, "part-size", "bytes of one request, such as 16M, where there are several (default automatic)")
+	fs.BoolVar(&f.inPlace, "inplace", false, "write to an SFTP server under the final name, for servers that refuse renames or take files away when they are closed")
 	addIfExists(cmd, &f.ifExists, "what to do when the target exists, at s3:// and sftp:// URLs (default fail)")
 }
 
@@ -156,7 +157,7 @@ func (p *putCommand) request(what uploadSource, url string) (t *pb.Transfer, err
 	t.PartSize, t.IfExists = int64(p.spec.partSize), existsPolicy(p.spec.ifExists)
 	t.Upload = &pb.Upload{
 		Protocol: p.spec.protocol, IdempotencyKey: p.spec.key, RepeatUnsafe: p.spec.repeatUnsafe,
-		DigestHeaders: p.spec.digestHeaders, ExpectContinue: p.spec.expect, AllowedHosts: p.spec.allowedHosts,
+		DigestHeaders: p.spec.digestHeaders, ExpectContinue: p.spec.expect, AllowedHosts: p.spec.allowedHosts, Inplace: p.spec.inPlace,
 	}
 	if err := p.spec.fill(t); err != nil {
 		return nil, err

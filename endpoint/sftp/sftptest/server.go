@@ -35,6 +35,13 @@ type Server struct {
 	CutAfter atomic.Int64
 	// AskForPassword has it take the password as the answer to a question only.
 	AskForPassword atomic.Bool
+	// NoSync hides the extension fsync@openssh.com from new sessions.
+	NoSync atomic.Bool
+	// LikeOpenSSH gives new connections the banner of OpenSSH. OpenSSHExtensions makes new sessions
+	// announce the extensions by which its SFTP server is recognized.
+	LikeOpenSSH, OpenSSHExtensions atomic.Bool
+
+	interceptor atomic.Pointer[Interceptor]
 
 	dir      string
 	config   *ssh.ServerConfig
@@ -142,7 +149,11 @@ func (s *Server) accept(l net.Listener) {
 }
 
 func (s *Server) serve(c net.Conn) {
-	conn, channels, requests, err := ssh.NewServerConn(c, s.config)
+	config := *s.config
+	if s.LikeOpenSSH.Load() {
+		config.ServerVersion = "SSH-2.0-OpenSSH_9.2"
+	}
+	conn, channels, requests, err := ssh.NewServerConn(c, &config)
 	if err != nil {
 		return
 	}
@@ -165,12 +176,18 @@ func (s *Server) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 		if err := r.Reply(isSFTP, nil); err != nil || !isSFTP {
 			continue
 		}
-		server, err := sftp.NewServer(channel, sftp.WithServerWorkingDirectory(s.dir))
+		near, far := net.Pipe()
+		server, err := sftp.NewServer(far, sftp.WithServerWorkingDirectory(s.dir))
 		if err != nil {
 			return
 		}
 		s.served.Go(func() {
 			_ = server.Serve() // until the client has gone
+			_ = far.Close()
+		})
+		s.served.Go(func() {
+			s.relay(channel, near)
+			_ = near.Close()
 			_ = channel.Close()
 		})
 	}

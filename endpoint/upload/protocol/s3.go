@@ -41,7 +41,7 @@ func (p presigned) send(ctx context.Context, c *Client, d *upload.Upload, _ int6
 	}
 	s := upload.NewParts(d, s3Connections, s3InFlight, func(part *remote.SessionPart) *upload.Failure { return p.sendPart(ctx, c, d, part) })
 	sent := len(s.Missing) > 0
-	have, f := s.Run(progress.PartSent)
+	have, f := s.Run(ctx, progress.PartSent)
 	if f != nil {
 		f.Sent = true
 		return nil, f

@@ -224,7 +224,7 @@ func TestPartsShareAHost(t *testing.T) {
 		room.Store(2)
 		ended := make(chan int)
 		go func() {
-			have, _ := s.Run(func(remote.SessionPart) {})
+			have, _ := s.Run(t.Context(), func(remote.SessionPart) {})
 			ended <- len(have)
 		}()
 		time.Sleep(time.Second / 2) // parts begin and end at whole seconds

@@ -56,7 +56,7 @@ type joining struct {
 // them together.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := upload.NewParts(d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
-	have, f := s.Run(p.PartSent)
+	have, f := s.Run(ctx, p.PartSent)
 	if f != nil {
 		// Only putting the parts together twice would be seen by anybody.
 		f.Unknown = false

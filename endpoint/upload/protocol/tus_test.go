@@ -296,7 +296,7 @@ func (u *sender) mustSendParts(t *testing.T) {
 	t.Helper()
 	d := u.d
 	s := upload.NewParts(&d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(t.Context(), u.c, &d, part) })
-	if _, f := s.Run(u.progress().PartSent); f != nil {
+	if _, f := s.Run(t.Context(), u.progress().PartSent); f != nil {
 		t.Fatal(f.Err)
 	}
 }

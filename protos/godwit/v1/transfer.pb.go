@@ -1208,7 +1208,9 @@ type Upload struct {
 	Name string `protobuf:"bytes,14,opt,name=name,proto3" json:"name,omitempty"`
 	// Other servers, such as https://upload.example.com, to which the server may
 	// send the content and the headers on.
-	AllowedHosts  []string `protobuf:"bytes,15,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
+	AllowedHosts []string `protobuf:"bytes,15,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
+	// Writes to an SFTP server under the final name, without a temporary file.
+	Inplace       bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1346,6 +1348,13 @@ func (x *Upload) GetAllowedHosts() []string {
 		return x.AllowedHosts
 	}
 	return nil
+}
+
+func (x *Upload) GetInplace() bool {
+	if x != nil {
+		return x.Inplace
+	}
+	return false
 }
 
 // Form is a multipart body.
@@ -4612,7 +4621,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xdf\x04\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xf9\x04\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +
@@ -4631,7 +4640,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vsource_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"sourceTime\x12\x12\n" +
 	"\x04name\x18\x0e \x01(\tR\x04name\x12#\n" +
-	"\rallowed_hosts\x18\x0f \x03(\tR\fallowedHosts\"g\n" +
+	"\rallowed_hosts\x18\x0f \x03(\tR\fallowedHosts\x12\x18\n" +
+	"\ainplace\x18\x10 \x01(\bR\ainplace\"g\n" +
 	"\x04Form\x12\x18\n" +
 	"\asubtype\x18\x01 \x01(\tR\asubtype\x12\x1a\n" +
 	"\bboundary\x18\x02 \x01(\tR\bboundary\x12)\n" +

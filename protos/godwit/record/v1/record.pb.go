@@ -555,7 +555,9 @@ type Transfer struct {
 	WaitReason string                 `protobuf:"bytes,45,opt,name=wait_reason,json=waitReason,proto3" json:"wait_reason,omitempty"`
 	WaitUntil  *timestamppb.Timestamp `protobuf:"bytes,46,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"`
 	// The last span of work on it; absent where nothing is traced.
-	Span          *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
+	Span *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
+	// Repeats Outgoing.in_place, which is sealed, because it decides the format.
+	InPlace       bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -917,6 +919,13 @@ func (x *Transfer) GetSpan() *Span {
 		return x.Span
 	}
 	return nil
+}
+
+func (x *Transfer) GetInPlace() bool {
+	if x != nil {
+		return x.InPlace
+	}
+	return false
 }
 
 // Span is one of OpenTelemetry.
@@ -1895,6 +1904,7 @@ type Outgoing struct {
 	ObjectUrl      string                 `protobuf:"bytes,14,opt,name=object_url,json=objectUrl,proto3" json:"object_url,omitempty"`
 	Name           string                 `protobuf:"bytes,15,opt,name=name,proto3" json:"name,omitempty"`
 	AllowedHosts   []string               `protobuf:"bytes,16,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
+	InPlace        bool                   `protobuf:"varint,17,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2041,6 +2051,13 @@ func (x *Outgoing) GetAllowedHosts() []string {
 	return nil
 }
 
+func (x *Outgoing) GetInPlace() bool {
+	if x != nil {
+		return x.InPlace
+	}
+	return false
+}
+
 type FormPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2141,6 +2158,8 @@ type Session struct {
 	Checksum      string                 `protobuf:"bytes,11,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	Expires       *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=expires,proto3" json:"expires,omitempty"`
 	Sent          bool                   `protobuf:"varint,13,opt,name=sent,proto3" json:"sent,omitempty"`
+	Synced        int64                  `protobuf:"varint,14,opt,name=synced,proto3" json:"synced,omitempty"`
+	Exposed       bool                   `protobuf:"varint,15,opt,name=exposed,proto3" json:"exposed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2262,6 +2281,20 @@ func (x *Session) GetExpires() *timestamppb.Timestamp {
 func (x *Session) GetSent() bool {
 	if x != nil {
 		return x.Sent
+	}
+	return false
+}
+
+func (x *Session) GetSynced() int64 {
+	if x != nil {
+		return x.Synced
+	}
+	return 0
+}
+
+func (x *Session) GetExposed() bool {
+	if x != nil {
+		return x.Exposed
 	}
 	return false
 }
@@ -4411,7 +4444,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
-	"\x04next\x18\x04 \x03(\rR\x04next\"\xaf\x0e\n" +
+	"\x04next\x18\x04 \x03(\rR\x04next\"\xca\x0e\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -4469,7 +4502,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"waitReason\x129\n" +
 	"\n" +
 	"wait_until\x18. \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12*\n" +
-	"\x04span\x18/ \x01(\v2\x16.godwit.record.v1.SpanR\x04spanB\b\n" +
+	"\x04span\x18/ \x01(\v2\x16.godwit.record.v1.SpanR\x04span\x12\x19\n" +
+	"\bin_place\x18< \x01(\bR\ainPlaceB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"v\n" +
 	"\x04Span\x12 \n" +
@@ -4575,7 +4609,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xbb\x04\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xd6\x04\n" +
 	"\bOutgoing\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x124\n" +
 	"\n" +
@@ -4596,14 +4630,15 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"object_url\x18\x0e \x01(\tR\tobjectUrl\x12\x12\n" +
 	"\x04name\x18\x0f \x01(\tR\x04name\x12#\n" +
-	"\rallowed_hosts\x18\x10 \x03(\tR\fallowedHosts\"\xc4\x01\n" +
+	"\rallowed_hosts\x18\x10 \x03(\tR\fallowedHosts\x12\x19\n" +
+	"\bin_place\x18\x11 \x01(\bR\ainPlace\"\xc4\x01\n" +
 	"\bFormPart\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x122\n" +
 	"\aheaders\x18\x03 \x03(\v2\x18.godwit.record.v1.HeaderR\aheaders\x12\x12\n" +
 	"\x04text\x18\x04 \x01(\tR\x04text\x12\x16\n" +
 	"\x06source\x18\x05 \x01(\tR\x06source\x12'\n" +
-	"\x03pin\x18\x06 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"\x95\x03\n" +
+	"\x03pin\x18\x06 \x01(\v2\x15.godwit.record.v1.PinR\x03pin\"\xc7\x03\n" +
 	"\aSession\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
@@ -4620,7 +4655,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	" \x01(\x03R\tmaxAppend\x12\x1a\n" +
 	"\bchecksum\x18\v \x01(\tR\bchecksum\x124\n" +
 	"\aexpires\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\x12\x12\n" +
-	"\x04sent\x18\r \x01(\bR\x04sent\"y\n" +
+	"\x04sent\x18\r \x01(\bR\x04sent\x12\x16\n" +
+	"\x06synced\x18\x0e \x01(\x03R\x06synced\x12\x18\n" +
+	"\aexposed\x18\x0f \x01(\bR\aexposed\"y\n" +
 	"\vSessionPart\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x12\n" +

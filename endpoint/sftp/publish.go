@@ -1,0 +1,220 @@
+package sftp
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// finish closes the file, checks it, and gives it the attributes of the source and its final name.
+func (w *writer) finish() error {
+	open, err := w.close()
+	if err != nil {
+		return err
+	}
+	w.delivered.Store(w.inPlace() && w.from == 0 && !w.syncFailed && w.plausible(open))
+	closed, err := lookup(w.session, w.partial)
+	if err != nil {
+		return err
+	}
+	if err := w.check(open, closed); err != nil {
+		w.delivered.Store(false)
+		if w.widened.Load() {
+			w.client.keepInOrder(w.account)
+		}
+		return err
+	}
+	w.dog.suspend()
+	w.report()
+	w.dog.allow(w.slow)
+	if !w.inPlace() {
+		return w.publish(closed)
+	}
+	w.delivered.Store(true)
+	if closed.missing {
+		return nil // the server has taken the file
+	}
+	return w.setAttributes(closed.info, nil)
+}
+
+// close syncs and closes the file. It returns the attributes that the open file had, or nil.
+func (w *writer) close() (open fs.FileInfo, err error) {
+	if w.file == nil {
+		return nil, nil
+	}
+	if err := w.sync(); err != nil {
+		return nil, err
+	}
+	w.dog.allow(w.slow)
+	if open, err = w.file.Stat(); optional(err) != nil {
+		return nil, err
+	}
+	if err = w.file.Close(); isRefusal(err) || w.closeFailed.Load() {
+		return nil, w.damaged("the server failed to store the file when it was closed")
+	}
+	return open, err
+}
+
+// damaged returns the error for a closed file that cannot be trusted.
+func (w *writer) damaged(cause string) error {
+	if w.inPlace() {
+		return errIncomplete(cause)
+	}
+	return startOver("%s", cause)
+}
+
+// plausible reports whether attributes agree with the content. A missing size reads as 0.
+func (w *writer) plausible(info fs.FileInfo) bool {
+	return info == nil || info.Size() == 0 || info.Size() == w.upload.Size
+}
+
+// check compares the closed file with the content. Servers in front of object stores know the size
+// only after the close, so the size of the open file counts only if there is no other.
+func (w *writer) check(open fs.FileInfo, closed entry) error {
+	size, info := w.upload.Size, closed.info
+	if info == nil {
+		info = open
+	}
+	if !w.plausible(info) {
+		return w.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", info.Size(), size))
+	}
+	// Where there is a reason for doubt, the file is read back.
+	var from, to int64
+	required := true
+	switch {
+	case closed.info != nil && closed.info.Size() != size, w.from > 0 && info == nil:
+		to = size
+	case w.syncFailed:
+		from, to = w.synced, size
+	case w.from > 0 && w.file != nil && !w.session.openSSH:
+		// Some servers resume by replacing the file with one that has zeros before the first write.
+		to, required = min(w.from, largeBlock), false
+	default:
+		return nil
+	}
+	read, err := w.readBack(w.partial, from, to)
+	switch {
+	case err != nil:
+		return err
+	case read.equal == to && (to < size || read.ended):
+		return nil
+	case read.differs || read.ended:
+		return w.damaged(fmt.Sprintf("the file on the server differs from the source at byte %d", read.equal))
+	case !required, closed.missing && !w.inPlace(): // the rename shows what became of the file
+		return nil
+	}
+	return w.damaged("the server does not confirm that it has stored the file, and does not allow reading it back")
+}
+
+// publish gives the closed temporary file its attributes and its final name.
+func (w *writer) publish(closed entry) error {
+	if closed.missing && (!w.session.openSSH && !w.upload.Replace || w.syncFailed) {
+		// If the file is only hidden, the destination may be hidden too, and be replaced by a rename.
+		return errTaken()
+	}
+	there, err := w.destination(w.session, w.upload)
+	if err != nil {
+		return err
+	}
+	if err := w.setAttributes(cmp.Or(closed.info, w.created), there.info); err != nil {
+		return err
+	}
+	refusal := w.rename(there)
+	if !isRefusal(refusal) {
+		return refusal
+	}
+	now, err := lookup(w.session, w.partial)
+	switch {
+	case err != nil:
+		return err
+	case now.missing, now.unknown() && errors.Is(refusal, fs.ErrNotExist):
+		return errTaken()
+	}
+	// Somebody else may have taken the name just now.
+	if _, err := w.destination(w.session, w.upload); err != nil {
+		return err
+	}
+	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name")
+}
+
+// errTaken returns the error for a temporary file that is gone after it was closed. Its code keeps
+// the content from being sent again.
+func errTaken() error {
+	return errcode.Errorf(errcode.MaybeDuplicate,
+		"the server took the temporary file away as soon as it was closed; use --inplace to write under the final name")
+}
+
+// setAttributes gives the file the time of the source, and the permissions of the file that it
+// replaces or else of the source. own and replaced may be nil.
+func (w *writer) setAttributes(own, replaced fs.FileInfo) error {
+	if own != nil && own.Mode().Perm() != 0 && !w.keepMode {
+		mode := w.mode(own.Mode().Perm())
+		if replaced != nil && replaced.Mode().Perm() != 0 {
+			mode = replaced.Mode().Perm()
+		}
+		if mode != own.Mode().Perm() {
+			if err := optional(w.session.sftp.Chmod(w.partial, mode)); err != nil {
+				return err
+			}
+		}
+	}
+	if modified := w.upload.Outgoing.SourcePin.Modified; !modified.IsZero() {
+		return optional(w.session.sftp.Chtimes(w.partial, modified, modified))
+	}
+	return nil
+}
+
+// mode returns the permissions of the source, less those that the server withholds from a new
+// file. own are the permissions of such a file, which never include execution.
+func (w *writer) mode(own fs.FileMode) fs.FileMode {
+	if w.upload.Mode == nil || w.upload.Mode() == 0 {
+		return own
+	}
+	return w.upload.Mode() & (own | own&0o444>>2)
+}
+
+// rename moves the temporary file to the destination. A file that is replaced is never removed
+// before the new one has its name.
+func (w *writer) rename(there entry) error {
+	s := w.session.sftp
+	_, posix := s.HasExtension("posix-rename@openssh.com")
+	if posix && w.upload.Replace && !there.missing {
+		if err := s.PosixRename(w.partial, w.path); !isRefusal(err) {
+			return err
+		}
+	}
+	old := strings.TrimSuffix(w.partial, partSuffix) + oldSuffix
+	err := s.Rename(w.partial, w.path)
+	switch {
+	case !w.upload.Replace:
+		return err
+	case isRefusal(err) && there.missing && posix:
+		return s.PosixRename(w.partial, w.path)
+	case isRefusal(err) && there.info != nil && !errors.Is(err, fs.ErrNotExist):
+		if err := s.Rename(w.path, old); err != nil {
+			return err
+		}
+		if err = s.Rename(w.partial, w.path); isRefusal(err) {
+			return w.restore(old, err)
+		}
+	case w.from == 0:
+		return err // no earlier attempt has moved a file aside
+	}
+	if err == nil {
+		_ = s.Remove(old) // the upload is complete whether or not this works
+	}
+	return err
+}
+
+// restore moves a file back that was moved aside in vain, and returns why that was in vain.
+func (w *writer) restore(old string, refusal error) error {
+	err := w.session.sftp.Rename(old, w.path)
+	if isRefusal(err) {
+		return errcode.Errorf(errcode.UploadRename, "the server refuses to rename files; the previous file is now %s", old)
+	}
+	return cmp.Or(err, refusal)
+}

@@ -1,0 +1,157 @@
+package sftptest
+
+import (
+	"encoding/binary"
+	"io"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+// Request is an SFTP request.
+type Request struct {
+	// Type is its name in lower case, such as "open", "fstat", "fsync" or "posix-rename".
+	Type string
+	// Path is the first path that it names, or that of its handle.
+	Path string
+	// Offset and Data are those of a write.
+	Offset int64
+	Data   []byte
+	// Writes reports that an open asks for writing, or that the handle was opened for it.
+	Writes bool
+}
+
+// Status is a status code of SFTP.
+type Status uint32
+
+// The statuses that tests need.
+const (
+	OK          Status = 0
+	NoSuchFile  Status = 2
+	Denied      Status = 3
+	Failure     Status = 4
+	Unsupported Status = 8
+)
+
+// Interceptor decides about a request, which serve carries out. The client gets the status, or the
+// real response if serve was called and the status is OK. The requests of one session arrive one at a
+// time and in order.
+type Interceptor func(r Request, serve func()) Status
+
+// Intercept passes all further requests to intercept; nil ends that.
+func (s *Server) Intercept(intercept Interceptor) { s.interceptor.Store(&intercept) }
+
+// Types of packets, and the flag of an open for writing.
+const (
+	typeInit, typeOpen, typeExtended = 1, 3, 200
+	typeStatus, typeHandle           = 101, 102
+	flagWrite                        = 2
+)
+
+var requestNames = map[byte]string{
+	typeOpen: "open", 4: "close", 5: "read", 6: "write", 7: "lstat", 8: "fstat", 9: "setstat", 10: "fsetstat", 11: "opendir",
+	12: "readdir", 13: "remove", 14: "mkdir", 15: "rmdir", 16: "realpath", 17: "stat", 18: "rename",
+}
+
+// relay passes requests to the server and responses back, until either side ends.
+func (s *Server) relay(client, server io.ReadWriter) {
+	handles := map[string]Request{}
+	for {
+		packet := readPacket(client)
+		if len(packet) < 5 {
+			return
+		}
+		var response []byte
+		forward := func() {
+			if writePacket(server, packet) {
+				response = readPacket(server)
+			}
+		}
+		if packet[0] == typeInit {
+			forward()
+			response = append(response, s.extensions()...)
+		} else {
+			r := parse(packet, handles)
+			if status := s.decide(r, forward); status != OK || response == nil {
+				response = binary.BigEndian.AppendUint32(append([]byte{typeStatus}, packet[1:5]...), uint32(status))
+				response = append(response, make([]byte, 8)...) // no message, no language
+			} else if response[0] == typeHandle {
+				handle, _ := cutString(response[5:])
+				handles[handle] = r
+			}
+		}
+		if !writePacket(client, response) {
+			return
+		}
+	}
+}
+
+func (s *Server) decide(r Request, forward func()) Status {
+	if r.Type == "fsync" {
+		forward = func() {} // the library has none, and tests cut no power
+	}
+	if intercept := s.interceptor.Load(); intercept != nil && *intercept != nil {
+		return (*intercept)(r, forward)
+	}
+	forward()
+	return OK
+}
+
+// extensions returns the extensions that are announced besides those of the library.
+func (s *Server) extensions() (out []byte) {
+	add := func(name string) { out = append(out, ssh.Marshal(struct{ Name, Version string }{name, "1"})...) }
+	if !s.NoSync.Load() {
+		add("fsync@openssh.com")
+	}
+	if s.OpenSSHExtensions.Load() {
+		add("limits@openssh.com")
+		add("lsetstat@openssh.com")
+	}
+	return out
+}
+
+func parse(packet []byte, handles map[string]Request) Request {
+	r := Request{Type: requestNames[packet[0]]}
+	first, rest := cutString(packet[5:])
+	if packet[0] == typeExtended {
+		r.Type = strings.TrimSuffix(first, "@openssh.com")
+		first, rest = cutString(rest)
+	}
+	r.Path = first
+	switch r.Type {
+	case "open":
+		r.Writes = len(rest) >= 4 && binary.BigEndian.Uint32(rest)&flagWrite != 0
+	case "close", "read", "write", "fstat", "fsetstat", "readdir", "fsync":
+		r.Path, r.Writes = handles[first].Path, handles[first].Writes
+	}
+	if r.Type == "write" && len(rest) >= 12 {
+		r.Offset, r.Data = int64(binary.BigEndian.Uint64(rest)), rest[12:]
+	}
+	return r
+}
+
+func cutString(b []byte) (string, []byte) {
+	if len(b) < 4 || uint64(binary.BigEndian.Uint32(b)) > uint64(len(b)-4) {
+		return "", nil
+	}
+	end := 4 + int(binary.BigEndian.Uint32(b))
+	return string(b[4:end]), b[end:]
+}
+
+// readPacket returns the next packet without its length, or nil at the end.
+func readPacket(r io.Reader) []byte {
+	var length uint32
+	if err := binary.Read(r, binary.BigEndian, &length); err != nil || length > 1<<20 {
+		return nil
+	}
+	packet := make([]byte, length)
+	if _, err := io.ReadFull(r, packet); err != nil {
+		return nil
+	}
+	return packet
+}
+
+func writePacket(w io.Writer, packet []byte) bool {
+	_, err := w.Write(append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(packet)), uint32(len(packet))), packet...))
+	return err == nil
+}
