@@ -6,10 +6,18 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
+	"slices"
 	"strings"
-
-	"godwit/transfer/locator"
 )
+
+// unmarshalXML reads a document that is UTF-8 by now, whatever encoding it declares.
+func unmarshalXML(text []byte, into any) error {
+	d := xml.NewDecoder(bytes.NewReader(text))
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+	return d.Decode(into)
+}
 
 // prefetchList is the XML that an IndirectContentUri of ContentPrefetcher leads to. Its
 // schema begins the name of the root with a capital, its example does not.
@@ -23,39 +31,19 @@ func looksLikePrefetchList(text []byte) bool {
 	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("<")) && bytes.Contains(bytes.ToLower(head), []byte("<prefetchuris"))
 }
 
-func parsePrefetchList(text []byte) ([]Entry, error) {
+func (b *builder) parsePrefetchList(text []byte) error {
 	var list prefetchList
-	if err := xml.Unmarshal(text, &list); err != nil {
-		return nil, fmt.Errorf("the XML cannot be read: %w", err)
+	if err := unmarshalXML(text, &list); err != nil {
+		return fmt.Errorf("the XML cannot be read: %w", err)
 	}
-	var entries []Entry
 	for i, uri := range list.URIs {
 		uri = strings.TrimSpace(uri)
 		if !IsWeb(uri) {
-			return nil, fmt.Errorf("uri %d is no http or https URL", i+1)
+			return fmt.Errorf("uri %d is no http or https URL", i+1)
 		}
-		entries = append(entries, Entry{Line: i + 1, URL: uri})
+		b.Entries = append(b.Entries, Entry{Line: i + 1, URL: uri})
 	}
-	return entries, nil
-}
-
-// jsonEntry is a URL, or an object with one.
-type jsonEntry struct {
-	URL      string   `json:"url"`
-	Mirrors  []string `json:"mirrors"`
-	Name     string   `json:"name"`
-	Checksum string   `json:"checksum"`
-	SHA256   string   `json:"sha256"`
-	Size     int64    `json:"size"`
-}
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (e *jsonEntry) UnmarshalJSON(text []byte) error {
-	if bytes.HasPrefix(text, []byte(`"`)) {
-		return json.Unmarshal(text, &e.URL)
-	}
-	type plain jsonEntry
-	return json.Unmarshal(text, (*plain)(e))
+	return nil
 }
 
 func looksLikeJSON(text []byte) bool {
@@ -63,39 +51,85 @@ func looksLikeJSON(text []byte) bool {
 	return len(text) > 0 && (text[0] == '[' || text[0] == '{')
 }
 
-// parseJSON reads a list of URLs or objects, which may also be the member "files" of an
-// object.
-func parseJSON(text []byte) ([]Entry, error) {
-	var list []jsonEntry
-	var err error
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
-		var document struct {
-			Files *[]jsonEntry `json:"files"`
-		}
-		if err = json.Unmarshal(text, &document); err == nil && document.Files == nil {
-			err = errors.New(`it has no list "files"`)
-		} else if err == nil {
-			list = *document.Files
-		}
-	} else {
-		err = json.Unmarshal(text, &list)
-	}
+// parseJSON reads an array of URLs or objects, which may also be the member "files" of an object.
+func (b *builder) parseJSON(text []byte) error {
+	list, outer, err := b.readJSON(text)
 	if err != nil {
-		return nil, fmt.Errorf("the JSON cannot be read: %w", err)
+		return fmt.Errorf("the JSON cannot be read: %w", err)
 	}
-	var entries []Entry
-	for i, one := range list {
-		e := Entry{Line: i + 1, URL: one.URL, Mirrors: one.Mirrors, Checksum: one.Checksum, Size: max(0, one.Size)}
-		if one.Name != "" {
-			e.Dest = locator.SafeName(one.Name)
+	// The document may name the algorithm for all of its entries.
+	var algorithm []field
+	for _, f := range outer {
+		if f.role == roleAlgorithm {
+			f.object = 0
+			algorithm = append(algorithm, f)
+		} else {
+			b.warnIfDigest(f)
 		}
-		if one.SHA256 != "" {
-			e.Checksum = "sha256:" + one.SHA256
-		}
-		if !IsRemote(e.URL) {
-			return nil, fmt.Errorf("entry %d has no URL", i+1)
-		}
-		entries = append(entries, e)
 	}
-	return entries, nil
+	for i, entry := range list {
+		if url, isText := entry.(string); isText {
+			entry = map[string]any{"url": url}
+		}
+		objects := 0
+		if err := b.add(i+1, append(b.flatten(nil, "", entry, &objects), algorithm...)); err != nil {
+			return locate(err, "entry", i+1)
+		}
+	}
+	return nil
+}
+
+// readJSON returns the entries of a document, and the fields that stand outside of them.
+func (b *builder) readJSON(text []byte) (list []any, outer []field, err error) {
+	var document any
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	if err := d.Decode(&document); err != nil {
+		return nil, nil, err
+	}
+	if len(bytes.TrimSpace(text[d.InputOffset():])) > 0 {
+		return nil, nil, errors.New("text follows the end of the document")
+	}
+	if list, isArray := document.([]any); isArray {
+		return list, nil, nil
+	}
+	members, _ := document.(map[string]any)
+	for _, key := range slices.Sorted(maps.Keys(members)) {
+		if list, isArray := members[key].([]any); isArray && strings.EqualFold(key, "files") {
+			delete(members, key)
+			return list, b.flatten(nil, "", members, new(int)), nil
+		}
+	}
+	return nil, nil, errors.New(`it has no list "files"`)
+}
+
+// maxLabel bounds the path of a JSON member in bytes. Longer paths keep their end.
+const maxLabel = 200
+
+// flatten appends a field for each text and number in a value, labeled with its path. Objects counts
+// the objects visited so far.
+func (b *builder) flatten(fields []field, path string, value any, objects *int) []field {
+	object := *objects
+	var walk func(path string, value any)
+	walk = func(path string, value any) {
+		path = path[max(0, len(path)-maxLabel):]
+		switch v := value.(type) {
+		case nil, bool:
+		case map[string]any:
+			*objects++
+			fields = b.flatten(fields, path+".", v, objects)
+		case []any:
+			for _, item := range v {
+				walk(path, item)
+			}
+		default:
+			text := strings.TrimFunc(fmt.Sprint(v), isBlank)
+			fields = append(fields, field{fieldName: b.nameOf(path), label: path, value: text, member: true, object: object})
+		}
+	}
+	members, _ := value.(map[string]any)
+	for _, key := range slices.Sorted(maps.Keys(members)) {
+		walk(path+key, members[key])
+	}
+	return fields
 }

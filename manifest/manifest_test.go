@@ -6,29 +6,26 @@ import (
 	"testing"
 	utf16le "unicode/utf16"
 
-	"godwit/textfile"
+	"godwit/transfer/content"
 	"godwit/transfer/locator"
 )
 
 // parse reads a list as it was saved.
 func parse(saved string) ([]Entry, error) {
-	text, err := textfile.Decode([]byte(saved))
-	if err != nil {
-		return nil, err
-	}
-	return Parse(text)
+	list, err := Parse([]byte(saved), Options{MaxBytes: 1 << 10})
+	return list.Entries, err
 }
 
 func TestParse(t *testing.T) {
 	got, err := parse(strings.Join([]string{
 		"# a comment", "", "http://h/a", "http://h/b\tb.bin\r", "http://h/c\thttps://m/c\tdir/",
-		"http://h/d", "  out=e.bin", "\tdir=/srv", "  checksum=sha-256=00ff", "  header=A: 1", "  header=B: 2",
+		"http://h/d", "  out=e.bin", "\tdir=/srv", "  checksum=sha-256=" + sha256Sum.Digits, "  header=A: 1", "  header=B: 2",
 	}, "\n"))
 	want := []Entry{
 		{Line: 3, URL: "http://h/a"},
 		{Line: 4, URL: "http://h/b", Dest: "b.bin"},
 		{Line: 5, URL: "http://h/c", Mirrors: []string{"https://m/c"}, Dest: "dir/"},
-		{Line: 6, URL: "http://h/d", Dest: "e.bin", Dir: "/srv", Checksum: "sha-256=00ff", Headers: []string{"A: 1", "B: 2"}},
+		{Line: 6, URL: "http://h/d", Dest: "e.bin", Dir: "/srv", Checksums: content.Checksums{sha256Sum}, Headers: []string{"A: 1", "B: 2"}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)
@@ -82,8 +79,8 @@ func TestParseDocuments(t *testing.T) {
 		`["http://h/a", "http://h/b?x=1&y"]`: plain,
 		`<?xml version="1.0"?><prefetchUris><uri>http://h/a</uri><uri> http://h/b?x=1&amp;y </uri></prefetchUris>`: plain,
 		`<PrefetchUris><uri>http://h/a</uri><uri>http://h/b?x=1&amp;y</uri></PrefetchUris>`:                        plain,
-		`{"version": 3, "files": [{"url": "http://h/a", "name": "../x", "sha256": "00ff", "size": 7, "mirrors": ["http://m/a"]}]}`: {
-			{Line: 1, URL: "http://h/a", Dest: locator.SafeName("../x"), Checksum: "sha256:00ff", Size: 7, Mirrors: []string{"http://m/a"}},
+		`{"version": 3, "files": [{"url": "http://h/a", "name": "../x", "sha256": "` + sha256Sum.Digits + `", "size": 7, "mirrors": ["http://m/a"]}]}`: {
+			{Line: 1, URL: "http://h/a", Dest: locator.SafeName("../x"), Checksums: content.Checksums{sha256Sum}, Size: 7, Mirrors: []string{"http://m/a"}},
 		},
 		`[]`: nil,
 	} {
@@ -118,6 +115,9 @@ func FuzzParse(f *testing.F) {
 	f.Add("\t\n\t=\n")
 	f.Add(`["http://h/a", {"url": "http://h/b", "name": "b"}]`)
 	f.Add("<prefetchUris><uri>http://h/a</uri></prefetchUris>")
+	f.Add(expand("a_url,a_md5,size,hash type\nhttp://h/a;http://h/b,MD5HEX;MD5HEX,1;2,md5\n"))
+	f.Add(expand(`[{"url": "http://h/a#md5=MD5HEX", "hashes": [{"alg": "SHA-256", "content": "SHA256B64"}]}]`))
+	f.Add(expand(`<metalink><file name="a"><hash type="md5">MD5HEX</hash><url>ftp://h/a</url></file></metalink>`))
 	f.Fuzz(func(t *testing.T, text string) {
 		entries, err := parse(text)
 		for _, e := range entries {

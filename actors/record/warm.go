@@ -155,6 +155,7 @@ func encodeWarm(m *recordpb.WarmState, s *warm.State) {
 	m.MaxItems, m.MaxBytes, m.Keep = int32(s.Spec.MaxItems), s.Spec.MaxBytes, int32(s.Spec.Keep)
 	m.Run, m.Running, m.Fetching, m.LeftOut, m.Error = s.Run, s.Running, s.Fetching, int32(s.Omitted), EncodeError(s.Err)
 	m.Created, m.Started, m.Ended = Timestamp(s.Created), Timestamp(s.Started), Timestamp(s.Ended)
+	m.ListWarnings = s.ListWarnings
 	m.Succeeded, m.Next = Timestamp(s.Succeeded), Timestamp(s.Next)
 	m.Items = make([]*recordpb.WarmItem, len(s.Items))
 	for i := range s.Items {
@@ -180,7 +181,7 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 		},
 		Run: m.GetRun(), Running: m.GetRunning(), Fetching: m.GetFetching(), Omitted: int(m.GetLeftOut()), Err: DecodeError(m.GetError()),
 		Created: FromTimestamp(m.GetCreated()), Started: FromTimestamp(m.GetStarted()), Ended: FromTimestamp(m.GetEnded()),
-		Succeeded: FromTimestamp(m.GetSucceeded()), Next: FromTimestamp(m.GetNext()),
+		Succeeded: FromTimestamp(m.GetSucceeded()), Next: FromTimestamp(m.GetNext()), ListWarnings: m.GetListWarnings(),
 	}
 	if s.Spec.Group.Task = nil; m.GetTask() != nil {
 		s.Spec.Group.Task = decodeTaskSpec(m.GetTask())

@@ -22,7 +22,7 @@ var limits = map[string]string{
 	"one header value":              "transfer/remote.maxHeaderValue",
 	"all request headers together":  "transfer/remote.maxHeaderBytes",
 	"request body of a download":    "transfer/request.maxBody",
-	"mirrors":                       "transfer/request.maxMirrors",
+	"mirrors":                       "transfer/request.MaxMirrors",
 	"labels":                        "transfer/request.maxLabels",
 	"label key, characters":         "transfer/request.maxLabelKey",
 	"label value, characters":       "transfer/request.maxLabelValue",

@@ -25,6 +25,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	if asked != nil {
 		// Both are needed by transfers only.
 		asked.Id, asked.Destination = "inspected", &pb.Endpoint{Url: "file:///inspected"}
+		asked.ObjectHeaders = nil // they belong to the destination
 	}
 	spec, e := translate.ToSpec(asked)
 	if e == nil && spec.Direction != request.Download {

@@ -3224,6 +3224,12 @@ components:
           format: int32
           description: 'How many the list has beyond maxItems.'
           readOnly: true
+        listWarnings:
+          type: array
+          items:
+            type: string
+          description: 'The fields of the list that the last run did not use, such as a checksum of an unsupported algorithm.'
+          readOnly: true
         items:
           type: array
           items:

@@ -18,7 +18,7 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("warmSet")
 	}
-	if e := refuseOutputOnly(m, "warmSet", "running", "run", "create_time", "run_time", "success_time", "next_run_time", "error", "counts", "left_out", "items"); e != nil {
+	if e := refuseOutputOnly(m, "warmSet", "running", "run", "create_time", "run_time", "success_time", "next_run_time", "error", "counts", "left_out", "items", "list_warnings"); e != nil {
 		return spec, e
 	}
 	if e := CheckWarmName(m.GetName()); e != nil {
@@ -79,7 +79,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 		Name: s.Spec.Name, Cron: s.Spec.Cron, MaxItems: int32(s.Spec.MaxItems), MaxBytes: s.Spec.MaxBytes, Keep: int32(s.Spec.Keep),
 		Download: fromTemplate(&s.Spec.Download), CompletionGroup: &pb.CompletionGroup{Notifications: fromNotifications(s.Spec.Group.Notifications)},
 		Running: s.Running, Run: s.Run, CreateTime: moment(s.Created), RunTime: moment(s.Started), SuccessTime: moment(s.Succeeded), NextRunTime: moment(s.Next),
-		LeftOut: int32(s.Omitted), Counts: map[string]int32{},
+		LeftOut: int32(s.Omitted), ListWarnings: s.ListWarnings, Counts: map[string]int32{},
 	}
 	if s.Spec.Every > 0 {
 		m.Every = durationpb.New(s.Spec.Every)

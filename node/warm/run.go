@@ -19,7 +19,6 @@ import (
 	"godwit/actors/retry"
 	"godwit/manifest"
 	"godwit/storage"
-	"godwit/textfile"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -92,9 +91,9 @@ func (r *run) update(ctx context.Context) error {
 			return err
 		}
 	}
-	items, leftOut := r.state.Items, r.state.Omitted
+	items, leftOut, warnings := r.state.Items, r.state.Omitted, r.state.ListWarnings
 	err := r.change(ctx, func(s *warm.State) {
-		s.Items, s.Omitted = items, leftOut
+		s.Items, s.Omitted, s.ListWarnings = items, leftOut, warnings
 		s.End(time.Now())
 	})
 	if err == nil {
@@ -145,14 +144,17 @@ func (r *run) list(ctx context.Context) ([]warm.ListEntry, *errcode.Error) {
 	if len(text) > warm.MaxList {
 		return nil, errcode.Errorf(errcode.TooLarge, "the list has more than 1 MiB")
 	}
-	text, err := textfile.Decode(text)
-	if err != nil {
+	parsed, err := manifest.Parse(text, manifest.Options{MaxBytes: warm.MaxList})
+	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
+		return nil, listError(coded.Message)
+	} else if err != nil {
 		return nil, listError(err.Error())
 	}
-	entries, err := manifest.Parse(text)
-	if err != nil {
-		return nil, listError(err.Error())
+	r.state.ListWarnings = parsed.Warnings
+	for _, warning := range parsed.Warnings {
+		r.Logger.WarnContext(ctx, "a field of a list is not used", slog.String("set", r.name), slog.String("warning", warning))
 	}
+	entries := parsed.Entries
 	if len(entries) == 0 {
 		return nil, listError("it names no URL")
 	}
@@ -171,7 +173,7 @@ func listError(why string) *errcode.Error {
 }
 
 func listed(e manifest.Entry) warm.ListEntry {
-	l := warm.ListEntry{URL: e.URL, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksum, Size: e.Size}
+	l := warm.ListEntry{URL: e.URL, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksums.Strongest().String(), Size: e.Size}
 	if e.Dir != "" {
 		l.Name = e.Dir + "/" + e.Dest
 	}
@@ -307,8 +309,8 @@ func (r *run) startDownloads(ctx context.Context, downloads []download) error {
 	if err := all.Wait(); err != nil {
 		return err
 	}
-	items, leftOut := r.state.Items, r.state.Omitted
-	return r.change(ctx, func(s *warm.State) { s.Items, s.Omitted, s.Fetching = items, leftOut, true })
+	items, leftOut, warnings := r.state.Items, r.state.Omitted, r.state.ListWarnings
+	return r.change(ctx, func(s *warm.State) { s.Items, s.Omitted, s.ListWarnings, s.Fetching = items, leftOut, warnings, true })
 }
 
 // waitForDownloads waits until the downloads have ended, and records their results.

@@ -54,6 +54,21 @@ func SafeName(name string) string {
 	return name
 }
 
+// SafePath makes a name with folders that comes from a document safe, so that it stays below a
+// folder. A name that is empty or ends in a slash gets the [RemoteName] of a URL.
+func SafePath(name, rawURL string) string {
+	var path []string
+	for part := range strings.SplitSeq(name, "/") {
+		if strings.Trim(part, ". ") != "" {
+			path = append(path, SafeName(part))
+		}
+	}
+	if len(path) == 0 || strings.HasSuffix(name, "/") {
+		path = append(path, RemoteName(rawURL))
+	}
+	return strings.Join(path, "/")
+}
+
 // maxExtension is the longest end of a name, in bytes, that counts as its
 // extension; ".tar.gz" is one.
 const maxExtension = 20

@@ -15,9 +15,11 @@ import (
 	"godwit/transfer/remote"
 )
 
+// MaxMirrors is the number of mirrors that a download may have.
+const MaxMirrors = 16
+
 // Bounds of a Spec. Bytes unless said otherwise.
 const (
-	maxMirrors     = 16
 	maxMethod      = 32
 	maxBody        = 1 << 20
 	leastPartSize  = 4 << 10
@@ -88,8 +90,8 @@ func normalizeEnds(s *Spec) *errcode.Error {
 		return err
 	}
 	s.Source, s.Destination = from, near.String()
-	if len(s.Mirrors) > maxMirrors {
-		return errcode.Invalid(errcode.URLInvalid, "mirrors", "at most %d mirrors", maxMirrors)
+	if len(s.Mirrors) > MaxMirrors {
+		return errcode.Invalid(errcode.URLInvalid, "mirrors", "at most %d mirrors", MaxMirrors)
 	}
 	s.Mirrors = slices.Clone(s.Mirrors)
 	for i, mirror := range s.Mirrors {

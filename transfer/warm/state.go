@@ -2,9 +2,9 @@ package warm
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -80,6 +80,8 @@ type State struct {
 	Items                                    []Item
 	// Omitted counts the entries of the list beyond MaxItems.
 	Omitted int
+	// ListWarnings name the fields of the list that are not used.
+	ListWarnings []string
 	// Err is why the last run has failed as a whole, mostly because its list could not be read.
 	Err *errcode.Error
 }
@@ -124,8 +126,8 @@ func (s *State) SetList(list []ListEntry) {
 	s.Items = make([]Item, 0, len(list)-s.Omitted)
 	names := map[string]bool{}
 	for _, one := range list[:len(list)-s.Omitted] {
-		one.Name = safeName(one)
-		item := Item{ListEntry: one, Versions: known[itemKey(&one)]}
+		one.Name = locator.SafePath(one.Name, one.URL)
+		item := Item{ListEntry: one, Versions: respell(known[itemKey(&one)], one.Checksum)}
 		if names[one.Name] {
 			item.Versions = nil
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this one its own"})
@@ -135,23 +137,20 @@ func (s *State) SetList(list []ListEntry) {
 	}
 }
 
+// respell returns versions in which a checksum that equals that of the list is also spelled like it.
+func respell(versions []Version, checksum string) []Version {
+	versions = slices.Clone(versions)
+	for i := range versions {
+		if sum, e := content.ReadChecksum(versions[i].Checksum); e == nil && sum.String() == checksum {
+			versions[i].Checksum = checksum
+		}
+	}
+	return versions
+}
+
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each
 // time.
 func itemKey(l *ListEntry) string { return locator.RedactURL(l.URL) + "\x00" + l.Name }
-
-// safeName returns the path of an item below the folder, with safe characters.
-func safeName(l ListEntry) string {
-	var path []string
-	for part := range strings.SplitSeq(l.Name, "/") {
-		if strings.Trim(part, ". ") != "" {
-			path = append(path, locator.SafeName(part))
-		}
-	}
-	if len(path) == 0 || strings.HasSuffix(l.Name, "/") {
-		path = append(path, locator.RemoteName(l.URL))
-	}
-	return strings.Join(path, "/")
-}
 
 // ApplyMaxBytes skips downloads that would exceed MaxBytes. sizes has the new sizes of items that
 // are to be downloaded, by index; unknown sizes count as 0.

@@ -5,11 +5,14 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"time"
 
 	"golang.org/x/term"
+
+	"godwit/cmd/godwit/terminal"
 )
 
 // Causes of the end of a command's context.
@@ -42,6 +45,9 @@ type App struct {
 	// Format is what -o asks for: Table, JSON or YAML. Commands bind it.
 	Format string
 }
+
+// Warn prints a warning on standard error.
+func (a *App) Warn(text string) { fmt.Fprintln(a.Stderr, "godwit: warning: "+terminal.Printable(text)) }
 
 // IsTerminal reports whether a stream is a terminal.
 func IsTerminal(stream any) bool {

@@ -44,7 +44,9 @@ type specFlags struct {
 // downloadFlags are the additional flags of a download.
 type downloadFlags struct {
 	specFlags
-	body         string
+	body string
+	// content is that of the file that body names.
+	content      []byte
 	mirrors      []string
 	ifExists     string
 	randomAccess bool
@@ -100,7 +102,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 }
 
 // build makes the request for one source and destination.
-func (f *downloadFlags) build(source, destination string, stdin io.Reader) (*pb.Transfer, error) {
+func (f *downloadFlags) build(source, destination string) (*pb.Transfer, error) {
 	t := f.common()
 	t.Source, t.Destination = &pb.Endpoint{Url: source}, &pb.Endpoint{Url: destination}
 	t.IfExists = existsPolicy(f.ifExists)
@@ -111,9 +113,7 @@ func (f *downloadFlags) build(source, destination string, stdin io.Reader) (*pb.
 	if err := f.fill(t); err != nil {
 		return nil, err
 	}
-	if err := f.fillBody(t, stdin); err != nil {
-		return nil, err
-	}
+	f.fillBody(t)
 	var err error
 	if t.ObjectHeaders, err = option.Headers(f.s3Headers); err != nil {
 		return nil, err
@@ -161,19 +161,25 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 	return f.fillAttention(t)
 }
 
-func (f *downloadFlags) fillBody(t *pb.Transfer, stdin io.Reader) (err error) {
-	if f.body == "" {
-		return nil
+// loadBody reads the file of --body, once for all downloads.
+func (f *downloadFlags) loadBody(stdin io.Reader) (err error) {
+	if f.body != "" && !locator.InStore(f.body) {
+		f.content, err = readBody(f.body, stdin)
 	}
+	return err
+}
+
+func (f *downloadFlags) fillBody(t *pb.Transfer) {
+	if f.body == "" {
+		return
+	}
+	t.Body = f.content
 	if locator.InStore(f.body) {
 		t.BodySource = &pb.Endpoint{Url: f.body}
-	} else if t.Body, err = readBody(f.body, stdin); err != nil {
-		return err
 	}
 	if t.Method == "" {
 		t.Method = "POST"
 	}
-	return nil
 }
 
 func (f *specFlags) fillAttention(t *pb.Transfer) error {
@@ -203,7 +209,9 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	if e != nil {
 		return e
 	}
-	t.Checksums = &pb.Checksums{}
+	if t.Checksums == nil {
+		t.Checksums = &pb.Checksums{}
+	}
 	switch sum.Algorithm {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits

@@ -3,6 +3,7 @@ package create
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path"
@@ -19,6 +20,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	"godwit/manifest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
 	"godwit/transfer/locator"
 )
 
@@ -31,13 +33,18 @@ type getCommand struct {
 	input       string
 	sums        string
 	partial     string
+	base        string
+	// checksum has the digest of --checksum, if any.
+	checksum content.Checksums
+	// warned has the warnings printed so far.
+	warned map[string]bool
 	// stdoutLock keeps other commands off the file for standard output.
 	stdoutLock *os.File
 }
 
 // NewGet makes the command that downloads.
 func NewGet(a *cli.App) *cobra.Command {
-	g := &getCommand{Job: submit.Job{App: a}}
+	g := &getCommand{Job: submit.Job{App: a}, warned: map[string]bool{}}
 	cmd := &cobra.Command{
 		Use:   "get URL... [DEST]",
 		Short: "Download files, and go on where it was when run again",
@@ -55,8 +62,9 @@ With --continue or --continue-from only the rest is fetched of what a browser, c
 wget has begun. The last 64 KiB of it are compared with the server's, and a declared
 checksum with the whole; with a checksum --continue is the default.
 
-A URL or file that ends in .meta4 is a Metalink (RFC 5854): mirrors, sizes and
-checksums come from it. Lists (-i) have one URL a line, as text or as a table.`,
+A URL or file that ends in .meta4 or .metalink is a Metalink: mirrors, sizes and
+checksums come from it, and --checksum is checked as well. Lists (-i) have one URL a
+line, as text or as a table, or are JSON.`,
 		Example: `  godwit get https://example.com/big.iso
   godwit get https://example.com/a.iso https://example.com/b.iso -P /srv/images
   godwit get https://example.com/big.iso --checksum sha512:0fa4…
@@ -79,7 +87,8 @@ checksums come from it. Lists (-i) have one URL a line, as text or as a table.`,
 	fs := cmd.Flags()
 	fs.StringVarP(&g.out, "out", "O", "", "destination, the same as DEST; - for standard output")
 	fs.StringVarP(&g.folder, "directory-prefix", "P", "", "`folder` for the results, made when there is none")
-	fs.StringVarP(&g.input, "input-file", "i", "", "`file` with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
+	fs.StringVarP(&g.input, "input-file", "i", "", "`file` or URL with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
+	fs.StringVar(&g.base, "base", "", "`URL` that relative URLs in the input file are resolved against")
 	fs.StringVar(&g.sums, "checksum-file", "", "`file` or URL with the checksums of the results, such as SHA256SUMS")
 	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has something newer")
 	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "go on from the file that another program has left at the destination")
@@ -94,31 +103,27 @@ func (g *getCommand) run(ctx context.Context, args []string) error {
 	if err := g.resolveFlags(); err != nil {
 		return err
 	}
-	entries, err := g.entries(args)
-	if err != nil {
-		return err
-	}
 	defer g.unlockStdout()
-	all, err := g.requests(entries)
+	all, err := g.localRequests(args)
 	if err != nil {
-		return err
-	}
-	if err := g.continueFrom(all); err != nil {
 		return err
 	}
 	return g.Target.With(ctx, g.App, func(s *session.Session) error {
 		if all, err = g.inspectSources(ctx, s, all); err != nil {
 			return err
 		}
+		if err := g.continueFrom(all); err != nil {
+			return err
+		}
+		transfers := make([]*pb.Transfer, len(all))
+		for i, one := range all {
+			transfers[i] = one.transfer
+		}
 		switch {
 		case g.out == "-":
 			return g.ToStdout(ctx, s, all[0].transfer)
 		case g.input == "" && len(all) == 1:
 			return g.One(ctx, s, all[0].transfer)
-		}
-		transfers := make([]*pb.Transfer, len(all))
-		for i, one := range all {
-			transfers[i] = one.transfer
 		}
 		return g.Many(ctx, s, transfers)
 	})
@@ -132,21 +137,59 @@ func (g *getCommand) resolveFlags() error {
 	case g.OnlyNewer:
 		g.spec.ifExists = "overwrite"
 	}
-	if named, err := g.spec.checksumFile(); err != nil || named == "" {
-		return err
-	} else if g.sums != "" {
-		return failure.Usagef("give the checksums once: with --checksum or with --checksum-file")
-	} else {
-		g.sums, g.spec.checksum = named, ""
+	if g.input == "-" && g.spec.body == "-" {
+		return failure.Usagef("standard input can be the list or the body, not both")
 	}
-	return nil
+	if err := g.spec.loadBody(g.App.Stdin); err != nil {
+		return err
+	}
+	return g.resolveChecksum()
 }
 
-// entries are the downloads that the arguments or the list name.
-func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
+// warn prints a warning once. Warnings concern checks that are not made, so --quiet does not hide
+// them.
+func (g *getCommand) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !g.warned[text] {
+		g.warned[text] = true
+		g.App.Warn(text)
+	}
+}
+
+// localRequests returns the downloads that are known without asking a server.
+func (g *getCommand) localRequests(args []string) ([]*downloadRequest, error) {
 	if g.input != "" {
 		return g.readList(args)
 	}
+	entries, err := g.entries(args)
+	if err != nil {
+		return nil, err
+	}
+	var all []*downloadRequest
+	for _, e := range entries {
+		var found []*downloadRequest
+		if isLocalMetalink(e.URL) {
+			found, err = g.readMetalink(e)
+		} else {
+			found, err = g.requests([]manifest.Entry{e})
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return g.distinct(all)
+}
+
+// endsWithDestination reports whether the last of several arguments is DEST. A DEST may be called
+// NAME.metalink.
+func endsWithDestination(args []string) bool {
+	last := args[len(args)-1]
+	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || isMetalink(last) && isLocalMetalink(args[0])
+	return !manifest.IsRemote(last) && !isMetalinkSource
+}
+
+// entries returns an entry for each URL or Metalink of the command line.
+func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	if manifest.IsRemote(g.out) { // curl's -O, which has no value
 		args, g.out = append([]string{g.out}, args...), ""
 	}
@@ -156,7 +199,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		}
 	}
 	dest := g.out
-	if n := len(args); n > 1 && !manifest.IsRemote(args[n-1]) && !isMetalink(args[n-1]) {
+	if n := len(args); n > 1 && endsWithDestination(args) {
 		if dest != "" {
 			return nil, failure.Usagef("give the destination once: as DEST or with --out")
 		}
@@ -172,25 +215,15 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	switch {
 	case len(args) == 0:
 		return nil, failure.Usagef("an argument is missing: godwit get URL... [DEST]")
-	case len(args) > 1 && (g.spec.id != "" || g.out != "" || g.spec.checksum != "" || len(g.spec.mirrors) > 0):
+	case len(args) > 1 && (g.spec.id != "" || g.out != "" || len(g.checksum) > 0 || len(g.spec.mirrors) > 0):
 		return nil, failure.Usagef("--id, --out, --checksum and --mirror belong to one download; there are %d URLs", len(args))
 	case len(args) > 1 && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
 	var entries []manifest.Entry
 	for i, arg := range args {
-		if isMetalink(arg) && !manifest.IsRemote(arg) {
-			found, err := readMetalink(arg)
-			if err != nil {
-				return nil, err
-			}
-			for _, e := range found {
-				e.Dir = strings.TrimSuffix(dest, "/")
-				entries = append(entries, e)
-			}
-			continue
-		}
 		switch {
+		case isLocalMetalink(arg):
 		case locator.IsObject(arg) && address.IsFolder(arg):
 			return nil, failure.Usagef("%s is a folder; name its objects, or list them in a file for -i", terminal.Printable(arg))
 		case i > 0 && !isSource(arg):
@@ -200,23 +233,13 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		case !isSource(arg) && len(args) > 1:
 			return nil, failure.Usagef("the URL comes first: godwit get URL... [DEST]")
 		}
-		entries = append(entries, manifest.Entry{Line: i + 1, URL: arg, Dest: dest, Mirrors: g.spec.mirrors, Checksum: g.spec.checksum})
+		sums, invalid := manifest.FragmentChecksums(arg)
+		if invalid != nil {
+			return nil, invalid
+		}
+		entries = append(entries, manifest.Entry{Line: i + 1, URL: arg, Dest: dest, Mirrors: g.spec.mirrors, Checksums: sums})
 	}
 	return entries, nil
-}
-
-// isMetalink tells by the name that a file or URL is a Metalink.
-func isMetalink(name string) bool {
-	name, _, _ = strings.Cut(name, "?")
-	return strings.EqualFold(path.Ext(name), ".meta4")
-}
-
-func readMetalink(file string) ([]manifest.Entry, error) {
-	content, err := os.ReadFile(file)
-	if err != nil {
-		return nil, failure.Unreadable(file, err)
-	}
-	return asUsageError(manifest.ParseMetalink(content))
 }
 
 // isSource reports whether a download can come from s.

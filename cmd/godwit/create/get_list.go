@@ -1,38 +1,51 @@
 package create
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	"godwit/manifest"
 	pb "godwit/protos/godwit/v1"
-	"godwit/textfile"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
+
+// maxUnpackedList bounds a compressed list after decompression, in bytes.
+const maxUnpackedList = 256 << 20
 
 // downloadRequest is one download of the command line or of a list.
 type downloadRequest struct {
 	transfer *pb.Transfer
-	// line is the line of the list, or the position among the URLs of the command line.
-	line int
-	// nameless: the file name was made from a URL that has none.
-	nameless bool
+	// entry is what the transfer was made of. On the command line its Line is the position among the
+	// URLs.
+	entry manifest.Entry
+	// required are the checksums that the user has given; each is checked. Of those that are listed in
+	// lists and documents, the strongest is checked.
+	required, listed []content.Checksum
+	// named: the destination has a name of its own. nameless: it was made from a URL that has no name.
+	named, nameless bool
+	fromMetalink    bool
 }
 
-// readList reads the input file.
-func (g *getCommand) readList(args []string) ([]manifest.Entry, error) {
+// readList returns the downloads of a local input file, and none if the list is on a server.
+func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	switch {
-	case len(args) > 1 || len(args) == 1 && manifest.IsRemote(args[0]):
+	case len(args) > 1 || len(args) == 1 && (manifest.IsRemote(args[0]) || args[0] == "-"):
 		return nil, failure.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case g.spec.id != "" || g.out != "":
 		return nil, failure.Usagef("--id and --out name one download; they do not go with --input-file")
-	case g.spec.checksum != "":
+	case len(g.checksum) > 0:
 		return nil, failure.Usagef("a checksum belongs to one download; write it into the input file, or name a file of checksums with --checksum-file")
 	case len(g.spec.mirrors) > 0:
 		return nil, failure.Usagef("a mirror belongs to one download; write it into the input file, after a tab")
@@ -40,36 +53,84 @@ func (g *getCommand) readList(args []string) ([]manifest.Entry, error) {
 	if len(args) == 1 {
 		g.folder = args[0]
 	}
-	in := g.App.Stdin
-	if g.input != "-" {
-		f, err := os.Open(g.input)
-		if err != nil {
-			return nil, failure.Unreadable("--input-file", err)
-		}
-		defer f.Close()
-		in = f
-	}
-	return parseBatch(in)
-}
-
-// parseBatch reads an input file.
-func parseBatch(r io.Reader) ([]manifest.Entry, error) {
-	content, err := io.ReadAll(r)
-	if err == nil {
-		content, err = textfile.Decode(content)
+	var saved []byte
+	var err error
+	switch {
+	case isSource(g.input):
+		return nil, nil
+	case g.input == "-":
+		saved, err = io.ReadAll(g.App.Stdin)
+	default:
+		saved, err = os.ReadFile(g.input)
 	}
 	if err != nil {
 		return nil, failure.Unreadable("--input-file", err)
 	}
-	return asUsageError(manifest.Parse(content))
+	list, err := g.parseList(saved, g.base)
+	if err != nil {
+		return nil, err
+	}
+	return g.listRequests(list)
 }
 
-// asUsageError turns an error in a list into a usage error.
-func asUsageError(entries []manifest.Entry, err error) ([]manifest.Entry, error) {
+// fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
+// of the command, read local files, or direct credentials to another server.
+func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*downloadRequest, error) {
+	template, err := g.spec.build(g.input, "file:///list")
 	if err != nil {
-		return nil, failure.Usagef("%s", terminal.Printable(err.Error()))
+		return nil, err
 	}
-	return entries, nil
+	saved, err := g.document(ctx, s, g.input, template)
+	if err != nil {
+		return nil, cli.WithLocation(err, "--input-file")
+	}
+	list, err := g.parseList(saved, g.base)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list.Entries {
+		e := &list.Entries[i]
+		if !manifest.IsRemote(e.URL) && !locator.IsObject(e.URL) {
+			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
+		}
+		if e.Dest != "" || e.Dir != "" {
+			e.Dest, e.Dir = locator.SafePath(e.Dir+"/"+e.Dest, e.URL), ""
+		}
+	}
+	all, err := g.listRequests(list)
+	for _, o := range all {
+		g.dropCredentials(o, g.input)
+	}
+	return all, err
+}
+
+// parseList reads a list and prints its warnings.
+func (g *getCommand) parseList(saved []byte, base string) (manifest.List, error) {
+	list, err := manifest.Parse(saved, manifest.Options{Base: base, MaxBytes: maxUnpackedList})
+	if coded := (*errcode.Error)(nil); errors.As(err, &coded) {
+		return list, &failure.Error{Code: string(coded.Code), Message: terminal.Printable(coded.Message), Advice: "Correct the list."}
+	} else if err != nil {
+		return list, failure.Usagef("%s", terminal.Printable(err.Error()))
+	}
+	for _, warning := range list.Warnings {
+		g.warn("%s", warning)
+	}
+	return list, nil
+}
+
+// listRequests makes the downloads of the input file.
+func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error) {
+	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
+		return nil, failure.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
+	}
+	all, err := g.requests(list.Entries)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range all {
+		o.fromMetalink = list.Metalink
+	}
+	return g.distinct(all)
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
@@ -101,10 +162,10 @@ func (g *getCommand) requests(entries []manifest.Entry) ([]*downloadRequest, err
 		}
 		all = append(all, o)
 	}
-	return g.distinct(all)
+	return all, nil
 }
 
-// distinct removes repeated entries, and refuses different ones with the same destination.
+// distinct merges repeated entries, and refuses different ones with the same destination.
 func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error) {
 	writers := map[string]*downloadRequest{}
 	var kept []*downloadRequest
@@ -119,17 +180,35 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 			if g.input == "" {
 				what, how = "URLs", "get them one by one, with a DEST"
 			}
-			return nil, failure.Usagef("%s %d and %d are both to become %s; %s", what, first.line, o.line, address.Printable(to), how)
+			return nil, failure.Usagef("%s %d and %d are both to become %s; %s", what, first.entry.Line, o.entry.Line, address.Printable(to), how)
+		default:
+			if err := g.merge(first, o); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return kept, nil
+}
+
+// merge adds the checks of a repeated entry to the first one.
+func (g *getCommand) merge(first, again *downloadRequest) error {
+	first.required, first.listed = slices.Concat(first.required, again.required), slices.Concat(first.listed, again.listed)
+	if size := again.transfer.ExpectedSize; size != nil {
+		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
+			return failure.Usagef("lines %d and %d declare different sizes for %s", first.entry.Line, again.entry.Line, first.name())
+		}
+		first.transfer.ExpectedSize = size
+	}
+	if a, b := first.entry, again.entry; len(b.Mirrors) > 0 && !slices.Equal(a.Mirrors, b.Mirrors) || len(b.Headers) > 0 && !slices.Equal(a.Headers, b.Headers) {
+		g.warn("a download is listed more than once; only the mirrors and headers of its first line are used")
+	}
+	return nil
 }
 
 func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*downloadRequest, error) {
 	spec := g.spec
 	spec.mirrors = e.Mirrors
 	spec.headers = append(append([]string(nil), spec.headers...), e.Headers...)
-	spec.checksum = e.Checksum
 	dest := e.Dest
 	switch {
 	case dest == "-":
@@ -144,7 +223,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	if err != nil {
 		return nil, err
 	}
-	t, err := spec.build(e.URL, destination, g.App.Stdin)
+	t, err := spec.build(e.URL, destination)
 	if err != nil {
 		return nil, err
 	}
@@ -152,6 +231,8 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 		t.ExpectedSize = &e.Size
 	}
 	// If another URL leads to another destination, the name comes from the URL.
-	other, err := folder.Resolve(dest, "http://localhost/other")
-	return &downloadRequest{transfer: t, line: e.Line, nameless: manifest.IsRemote(e.URL) && locator.Nameless(e.URL) && other != destination}, err
+	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
+	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
+	o.nameless = !o.named && manifest.IsRemote(e.URL) && locator.Nameless(e.URL)
+	return o, err
 }

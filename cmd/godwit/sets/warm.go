@@ -2,6 +2,7 @@ package sets
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/manifest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/warm"
 )
@@ -110,6 +112,11 @@ The first run begins at once. The same command again finds the set.`,
 			if err != nil {
 				return err
 			}
+			// A server reads the list later, and reports other errors then.
+			list, err := manifest.Parse(want.GetManifest(), manifest.Options{MaxBytes: warm.MaxList})
+			if invalid := (*errcode.Error)(nil); errors.As(err, &invalid) {
+				return &failure.Error{Code: string(invalid.Code), Message: "--manifest: " + invalid.Message, Advice: "Correct the list."}
+			}
 			return t.WithCluster(cmd.Context(), a, func(s *session.Session) error {
 				create := s.CreateWarmSet
 				if f.replace {
@@ -118,6 +125,9 @@ The first run begins at once. The same command again finds the set.`,
 				made, err := create(cmd.Context(), want)
 				if err != nil {
 					return err
+				}
+				if len(want.GetManifest()) > 0 {
+					made.ListWarnings = list.Warnings
 				}
 				if err := printWarmSet(a, made); err != nil {
 					return err

@@ -3,6 +3,7 @@ package sets
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"godwit/cmd/godwit/cli"
@@ -65,6 +66,7 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 		{"name", s.GetName()},
 		{"status", warmStatusLine(s)},
 		{"list", source},
+		{"list warnings", strings.Join(s.GetListWarnings(), ". ")},
 		{"destination", s.GetDownload().GetDestination().GetUrl()},
 		{"runs", when},
 		{"last run", terminal.Stamp(s.GetRunTime())},
@@ -94,6 +96,9 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 
 // printWarmSet prints the state of a warm set.
 func printWarmSet(a *cli.App, s *pb.WarmSet) error {
+	for _, warning := range s.GetListWarnings() {
+		a.Warn(warning)
+	}
 	return a.Print(s, func(w io.Writer) { fmt.Fprintf(w, "%s %s\n", terminal.Printable(s.GetName()), warmStatusLine(s)) })
 }
 

@@ -126,7 +126,10 @@ type WarmSet struct {
 	// How many the list has beyond max_items.
 	LeftOut int32 `protobuf:"varint,18,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	// Absent in lists.
-	Items         []*WarmItem `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
+	Items []*WarmItem `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
+	// The fields of the list that the last run did not use, such as a checksum of an
+	// unsupported algorithm.
+	ListWarnings  []string `protobuf:"bytes,20,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -290,6 +293,13 @@ func (x *WarmSet) GetLeftOut() int32 {
 func (x *WarmSet) GetItems() []*WarmItem {
 	if x != nil {
 		return x.Items
+	}
+	return nil
+}
+
+func (x *WarmSet) GetListWarnings() []string {
+	if x != nil {
+		return x.ListWarnings
 	}
 	return nil
 }
@@ -740,7 +750,7 @@ var File_godwit_v1_warm_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/warm.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1agodwit/v1/completion.proto\x1a\x18godwit/v1/transfer.proto\"\xc4\x06\n" +
+	"\x14godwit/v1/warm.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1agodwit/v1/completion.proto\x1a\x18godwit/v1/transfer.proto\"\xe9\x06\n" +
 	"\aWarmSet\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\bdownload\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\bdownload\x12\x1a\n" +
@@ -762,7 +772,8 @@ const file_godwit_v1_warm_proto_rawDesc = "" +
 	"\x05error\x18\x10 \x01(\v2\x10.godwit.v1.ErrorR\x05error\x126\n" +
 	"\x06counts\x18\x11 \x03(\v2\x1e.godwit.v1.WarmSet.CountsEntryR\x06counts\x12\x19\n" +
 	"\bleft_out\x18\x12 \x01(\x05R\aleftOut\x12)\n" +
-	"\x05items\x18\x13 \x03(\v2\x13.godwit.v1.WarmItemR\x05items\x1a9\n" +
+	"\x05items\x18\x13 \x03(\v2\x13.godwit.v1.WarmItemR\x05items\x12#\n" +
+	"\rlist_warnings\x18\x14 \x03(\tR\flistWarnings\x1a9\n" +
 	"\vCountsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x96\x03\n" +

@@ -3990,6 +3990,7 @@ type WarmState struct {
 	Items         []*WarmItem            `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
 	LeftOut       int32                  `protobuf:"varint,20,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Error         *Error                 `protobuf:"bytes,21,opt,name=error,proto3" json:"error,omitempty"`
+	ListWarnings  []string               `protobuf:"bytes,22,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4167,6 +4168,13 @@ func (x *WarmState) GetLeftOut() int32 {
 func (x *WarmState) GetError() *Error {
 	if x != nil {
 		return x.Error
+	}
+	return nil
+}
+
+func (x *WarmState) GetListWarnings() []string {
+	if x != nil {
+		return x.ListWarnings
 	}
 	return nil
 }
@@ -4828,7 +4836,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"<\n" +
 	"\aWarmSet\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
-	"\x06sealed\x18\x02 \x01(\fR\x06sealed\"\xc8\x06\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\"\xed\x06\n" +
 	"\tWarmState\x122\n" +
 	"\bdownload\x18\x01 \x01(\v2\x16.godwit.record.v1.SpecR\bdownload\x12A\n" +
 	"\x0fdownload_secret\x18\x02 \x01(\v2\x18.godwit.record.v1.SecretR\x0edownloadSecret\x12\x12\n" +
@@ -4851,7 +4859,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04next\x18\x12 \x01(\v2\x1a.google.protobuf.TimestampR\x04next\x120\n" +
 	"\x05items\x18\x13 \x03(\v2\x1a.godwit.record.v1.WarmItemR\x05items\x12\x19\n" +
 	"\bleft_out\x18\x14 \x01(\x05R\aleftOut\x12-\n" +
-	"\x05error\x18\x15 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xec\x01\n" +
+	"\x05error\x18\x15 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12#\n" +
+	"\rlist_warnings\x18\x16 \x03(\tR\flistWarnings\"\xec\x01\n" +
 	"\bWarmItem\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +

@@ -1,0 +1,108 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/terminal"
+	"godwit/manifest"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// resolveChecksum reads --checksum, which is a digest or names a file of checksums.
+func (g *getCommand) resolveChecksum() error {
+	text := g.spec.checksum
+	if text == "" {
+		return nil
+	}
+	g.spec.checksum = ""
+	sum, invalid := content.ReadChecksum(text)
+	if invalid == nil {
+		g.checksum = content.Checksums{sum}
+		return nil
+	}
+	if _, err := os.Stat(text); err != nil && !isSource(text) {
+		return invalid
+	}
+	if g.sums != "" {
+		return failure.Usagef("give the checksums once: with --checksum or with --checksum-file")
+	}
+	g.sums = text
+	return nil
+}
+
+// requireChecksumFile adds the checksums of --checksum-file to those that downloads must have.
+func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session, all []*downloadRequest) error {
+	if g.sums == "" || len(all) == 0 {
+		return nil
+	}
+	saved, err := g.document(ctx, s, g.sums, all[0].transfer)
+	if err != nil {
+		return err
+	}
+	file, err := manifest.ParseChecksumFile(saved)
+	if err != nil {
+		return failure.Unreadable("--checksum-file", err)
+	}
+	for _, o := range all {
+		sums, e := file.Find(o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl())
+		switch {
+		case e != nil:
+			return e
+		case len(sums) > 0:
+			o.required = append(slices.Clone(o.required), sums.Strongest())
+			o.listed = slices.Concat(o.listed, sums)
+		case len(o.required) > 0 || len(o.entry.Checksums) > 0 && !o.fromMetalink:
+			g.warn("the file of checksums lacks some downloads; these are checked against their own checksums only")
+		default:
+			return &failure.Error{Code: string(errcode.Checksum), Message: "the file of checksums has none for " + o.name()}
+		}
+	}
+	return nil
+}
+
+// name returns the name of the result for messages.
+func (o *downloadRequest) name() string {
+	return terminal.Printable(path.Base(o.transfer.GetDestination().GetUrl()))
+}
+
+// declareChecksums declares all required checksums of a download, and the strongest listed one. A
+// transfer can have a SHA-256 and one other checksum.
+func (g *getCommand) declareChecksums(o *downloadRequest) error {
+	all, conflict := content.Checksums{}.Add(slices.Concat(o.required, o.listed)...)
+	if conflict != nil {
+		return &failure.Error{
+			Code: string(conflict.Code), Message: fmt.Sprintf("%s: %s; nothing was downloaded", o.name(), conflict.Message),
+			Advice: "Check that the checksum and the list or Metalink are for the same version of the file.",
+		}
+	}
+	var declared []content.Checksum
+	fits := func(sum content.Checksum) bool {
+		return sum.Algorithm == "sha256" || !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d != sum && d.Algorithm != "sha256" })
+	}
+	for _, sum := range o.required {
+		if !fits(sum) {
+			return failure.Usagef("%s: two checksums can be checked only if one is a SHA-256; give the stronger one alone", o.name())
+		}
+		declared = append(declared, sum)
+	}
+	if i := slices.IndexFunc(all, fits); i >= 0 {
+		declared = append(declared, all[i])
+		if i > 0 && !slices.ContainsFunc(declared, func(d content.Checksum) bool { return d.Algorithm == "sha256" }) {
+			g.warn("the %s of the list is not checked, because the command line gives the %s", all[0].Algorithm, all[i].Algorithm)
+		}
+	}
+	for _, sum := range declared {
+		if err := declareChecksum(o.transfer, sum.String()); err != nil {
+			return cli.WithLocation(err, o.name())
+		}
+	}
+	return nil
+}

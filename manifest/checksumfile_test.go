@@ -1,0 +1,48 @@
+package manifest
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestChecksumFile(t *testing.T) {
+	other := strings.Repeat("0b", 32)
+	for want, files := range map[string][]string{
+		"sha256:SHA256HEX": {
+			"SHA256HEX  x.iso\n", "SHA256HEX *./dir/x.iso\r\n", "SHA256HEX\tx.iso", "SHA256HEX", "SHA256HEX  -", "SHA256HEX  other.iso", `\SHA256HEX  net\\x.iso`,
+			"SHA256 (x.iso) = SHA256HEX", "SHA256(x.iso)= " + strings.ToUpper(sha256Sum.Digits), "SHA2-256(x.iso)= SHA256HEX", "SHA256 (x.iso) = SHA256B64",
+			"-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n" + other + "  y.iso\nSHA256HEX  x.iso\n",
+			"MD5 (x.iso) = MD5HEX\nSHA3-256 (x.iso) = " + other + "\nSHA256 (x.iso) = SHA256HEX",
+			"# BLAKE2S HASH\n" + other + "  x.iso\n# SHA256 HASH\nSHA256HEX  x.iso\n",
+			other + "  ./net/gtk/x.iso\n" + other + "  ./x.iso\nSHA256HEX  ./net/x.iso\n" + other + "  old/net/x.iso",
+			other + "  ./gtk/x.iso\nSHA256HEX  ./x.iso",
+		},
+		"":        {"SHA256HEX  y.iso", "<html>", "BLAKE3 (x.iso) = SHA256HEX"},
+		"invalid": {"SHA256HEX  a/x.iso\n" + other + "  b/x.iso"},
+	} {
+		for _, text := range files {
+			file, err := ParseChecksumFile([]byte(expand(text)))
+			sums, invalid := file.Find("http://h/images/net/x.iso?sig=1", "file:///d/other.iso")
+			got := sums.Strongest().String()
+			if invalid != nil {
+				got = "invalid"
+			}
+			if err != nil || got != expand(want) {
+				t.Errorf("%q: %s, %v", text, got, err)
+			}
+		}
+	}
+}
+
+func FuzzParseChecksumFile(f *testing.F) {
+	f.Add(expand("# MD5 HASH\nMD5HEX  a/x\nSHA256 (x) = SHA256HEX\n"))
+	f.Fuzz(func(t *testing.T, text string) {
+		file, _ := ParseChecksumFile([]byte(text))
+		sums, _ := file.Find("http://h/a/x", "file:///x")
+		for _, sum := range sums {
+			if algorithmsBySize[len(sum.Digits)/2] != sum.Algorithm {
+				t.Fatalf("%q: %v", text, sum)
+			}
+		}
+	})
+}

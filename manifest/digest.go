@@ -1,0 +1,181 @@
+package manifest
+
+import (
+	"encoding/base64"
+	"errors"
+	"slices"
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// algorithmsBySize are the supported algorithms by the size of a digest in bytes.
+var algorithmsBySize = map[int]string{16: "md5", 20: "sha1", 32: "sha256", 48: "sha384", 64: "sha512"}
+
+func isSupported(algorithm string) bool {
+	for _, name := range algorithmsBySize {
+		if name == algorithm {
+			return true
+		}
+	}
+	return false
+}
+
+// isMissing reports whether a value is one of the ways in which tables say "no value".
+func isMissing(value string) bool {
+	return len(value) <= 4 && slices.Contains([]string{"", "-", ".", "na", "n/a", "#n/a", "nan", "null", "none", `\n`}, strings.ToLower(value))
+}
+
+// cutPrefix splits a value such as "sha256:HEX", "SHA-1=HEX" or "sha384-BASE64". The algorithm is ""
+// if the value names none.
+func cutPrefix(value string) (algorithm, digits string) {
+	const longestName = len("blake2b-256")
+	for i := min(len(value)-1, longestName); i > 0; i-- {
+		if strings.ContainsRune(":=- ", rune(value[i])) {
+			if name, rest := cutAlgorithm(splitWords(value[:i])); name != "" && strings.TrimSpace(rest) == "" && !strings.ContainsAny(value[:i], ":=") {
+				return name, strings.TrimSpace(value[i+1:])
+			}
+		}
+	}
+	return "", value
+}
+
+// base64Algorithm returns the algorithm whose digests have the length of a padded Base64 text, or "".
+func base64Algorithm(text string) string {
+	if !strings.HasSuffix(text, "=") {
+		return ""
+	}
+	sum, err := base64.StdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(text))
+	if err != nil {
+		return ""
+	}
+	return algorithmsBySize[len(sum)]
+}
+
+const (
+	hexDigits    = "0123456789abcdefABCDEF"
+	alphanumeric = hexDigits + "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ"
+	// shortestDigest is the least number of characters of a damaged digest. An MD5 has 32.
+	shortestDigest = 30
+)
+
+// looksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
+func looksLikeDigest(value string) bool {
+	if algorithm, digits := cutPrefix(value); algorithm != "" {
+		// A file may be called "md5-test" or "sha256 notes".
+		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
+		return explicit || len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == ""
+	}
+	if base64Algorithm(value) != "" {
+		return true
+	}
+	if len(value) < shortestDigest || strings.Trim(value, alphanumeric) != "" {
+		return false
+	}
+	mistyped := 0
+	for _, r := range value {
+		if !strings.ContainsRune(hexDigits, r) {
+			mistyped++
+		}
+	}
+	return mistyped == 0 || mistyped <= 2 && algorithmsBySize[len(value)/2] != ""
+}
+
+// isBlobName reports whether a value has the form "sha256-HEX", which content-addressed stores use
+// for file names.
+func isBlobName(value string) bool {
+	name, digits, _ := strings.Cut(value, "-")
+	return isSupported(name) && algorithmsBySize[len(digits)/2] == name && strings.Trim(digits, hexDigits) == ""
+}
+
+// errUnsupported says that a value names an algorithm that cannot be computed.
+var errUnsupported = errors.New("the algorithm must be sha256, sha512, sha384, sha1 or md5")
+
+// readDigest reads one digest. Algorithm is the one that the name of its field gives, or "".
+func readDigest(algorithm, value string) (content.Checksum, error) {
+	if own, digits := cutPrefix(value); own != "" {
+		algorithm, value = own, digits
+	}
+	if algorithm == "" {
+		algorithm = base64Algorithm(value)
+	}
+	var sum content.Checksum
+	var e *errcode.Error
+	switch {
+	case algorithm == "":
+		sum, e = content.ReadChecksum(value)
+	case isSupported(algorithm):
+		sum, e = content.DecodeChecksum(algorithm, value)
+	default:
+		return sum, errUnsupported
+	}
+	if e != nil {
+		return sum, errors.New(e.Message)
+	}
+	return sum, nil
+}
+
+// splitDigests splits a value that has several digests, as Subresource Integrity allows.
+func splitDigests(value string) []string {
+	values := strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" ,;", r) })
+	if len(values) < 2 || slices.ContainsFunc(values, func(v string) bool { return !looksLikeDigest(v) || len(v) < 8 }) {
+		return []string{value}
+	}
+	return values
+}
+
+// addDigest adds the digests of a field to an entry. A digest that cannot be computed is an error if
+// the field promises a check and the entry has no other digest so far.
+func (b *builder) addDigest(e *Entry, f field) error {
+	if isMissing(f.value) {
+		return nil
+	}
+	unsupported := false
+	for _, value := range splitDigests(f.value) {
+		sum, err := readDigest(f.algorithm, value)
+		if errors.Is(err, errUnsupported) {
+			unsupported = true
+			continue
+		}
+		if err != nil {
+			return errcode.Errorf(errcode.Checksum, "%s is not a valid checksum: %v", f, err)
+		}
+		all, conflict := e.Checksums.Add(sum)
+		if conflict != nil {
+			return conflict
+		}
+		e.Checksums = all
+	}
+	if !unsupported {
+		return nil
+	}
+	if len(e.Checksums) == 0 && (f.algorithm == "" || isSupported(f.algorithm)) {
+		return errcode.Errorf(errcode.Checksum, "%s cannot be checked: %v", f, errUnsupported)
+	}
+	b.warn("%s is not checked: %v", f, errUnsupported)
+	return nil
+}
+
+// warnIfDigest warns about an unused field that looks like a digest by its name or its value.
+func (b *builder) warnIfDigest(f field) {
+	if f.role == roleDigest && !isMissing(f.value) || looksLikeDigest(f.value) {
+		b.warn("%s looks like a checksum, but is not checked; the checksum of a file belongs in that file's field \"checksum\"", f)
+	}
+}
+
+// FragmentChecksums returns the digest in the fragment of a web URL, as package indexes write it:
+// "#sha256=HEX". It fails with checksum.invalid.
+func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
+	_, fragment, _ := strings.Cut(url, "#")
+	for parameter := range strings.SplitSeq(fragment, "&") {
+		if algorithm, digits, found := strings.Cut(parameter, "="); found && IsWeb(url) && isSupported(algorithm) {
+			sum, e := content.DecodeChecksum(algorithm, digits)
+			if e != nil {
+				return nil, errcode.Errorf(e.Code, "the fragment of the URL is not a valid checksum: %s", e.Message)
+			}
+			return content.Checksums{sum}, nil
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,282 @@
+package manifest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// field is a cell of a line, or a value of a JSON entry.
+type field struct {
+	fieldName
+	// label is the name of the column or the path of the member, "" for a column without a name.
+	label, value string
+	// column is the position of a cell, counted from 1.
+	column int
+	// member: the field is no cell of a table.
+	member bool
+	// object distinguishes the nested objects of a JSON entry; the entry itself is 0.
+	object int
+}
+
+// String names the field in messages.
+func (f field) String() string {
+	switch {
+	case f.member:
+		return fmt.Sprintf("the field %.60q", f.label)
+	case f.label == "":
+		return fmt.Sprintf("column %d", f.column)
+	}
+	return fmt.Sprintf("the column %.60q", f.label)
+}
+
+// isPlainURL reports whether the name of a field says that it has the URL of the entry.
+func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
+
+// file is a group of entries that one field of a row names: usually one entry, or several if the
+// field has URLs that are separated by semicolons.
+type file struct {
+	// source is the index of the field.
+	source  int
+	subject string
+	entries []Entry
+}
+
+// add adds the entries of a line or JSON object. Tables of archives may have several files in a row,
+// each with its own columns.
+func (b *builder) add(n int, fields []field) error {
+	nameAlgorithms(fields)
+	files, err := b.findFiles(n, fields)
+	if err != nil {
+		return err
+	}
+	// A digest that cannot be computed is judged after the others are known.
+	for _, late := range []bool{false, true} {
+		for i, f := range fields {
+			if f.value == "" || hasUnsupportedPrefix(f) != late || slices.ContainsFunc(files, func(x file) bool { return x.source == i }) {
+				continue
+			}
+			if err := b.use(files, fields, f); err != nil {
+				return err
+			}
+		}
+	}
+	for _, x := range files {
+		b.Entries = append(b.Entries, x.entries...)
+	}
+	return nil
+}
+
+func hasUnsupportedPrefix(f field) bool {
+	if f.role != roleDigest {
+		return false
+	}
+	algorithm, _ := cutPrefix(f.value)
+	return algorithm != "" && !isSupported(algorithm)
+}
+
+// nameAlgorithms gives digests the algorithm that another field names for them.
+func nameAlgorithms(fields []field) {
+	for _, naming := range fields {
+		if naming.role != roleAlgorithm {
+			continue
+		}
+		algorithm, _ := cutAlgorithm(splitWords(naming.value))
+		for i, f := range fields {
+			if f.role == roleDigest && f.algorithm == "" && f.subject == naming.subject && (f.object == naming.object || naming.object == 0) {
+				fields[i].algorithm = algorithm
+			}
+		}
+	}
+}
+
+// findFiles returns the files of a row.
+func (b *builder) findFiles(n int, fields []field) ([]file, error) {
+	var files []file
+	for _, i := range b.findSources(fields) {
+		f := fields[i]
+		x := file{source: i, subject: f.subject}
+		for _, source := range splitSources(f, fields) {
+			e := Entry{Line: n, URL: b.resolve(source)}
+			if f.member && !isSource(e.URL) {
+				return nil, errors.New("there is no URL")
+			}
+			var invalid *errcode.Error
+			if e.Checksums, invalid = FragmentChecksums(e.URL); invalid != nil {
+				return nil, invalid
+			}
+			x.entries = append(x.entries, e)
+		}
+		if len(files) == 0 || !isMirror(f, fields[files[0].source]) {
+			files = append(files, x)
+		}
+	}
+	if len(files) == 0 {
+		return nil, errors.New("there is no URL")
+	}
+	return files, nil
+}
+
+// findSources returns the indexes of the fields that name files. A field called "url" or the like
+// excludes all others.
+func (b *builder) findSources(fields []field) []int {
+	// Each rule applies only if those before it match no field.
+	for _, rule := range []func(f field) bool{
+		func(f field) bool { return strings.EqualFold(f.label, "url") && isSource(f.value) },
+		func(f field) bool { return f.isPlainURL() && (isSource(f.value) || isHostPath(f)) },
+		func(f field) bool { return f.isPlainURL() && f.value != "" && (b.base != nil || f.label == "") },
+	} {
+		if i := slices.IndexFunc(fields, rule); i >= 0 {
+			return []int{i}
+		}
+	}
+	var found []int
+	if !slices.ContainsFunc(fields, func(f field) bool { return f.isPlainURL() && f.value == "" }) {
+		for i, f := range fields {
+			named := f.role == roleURL && (isSource(f.value) || isHostPath(f))
+			if named || !f.member && (f.role == roleOther || f.role == roleDest) && IsRemote(f.value) {
+				found = append(found, i)
+			}
+		}
+	}
+	for _, rule := range []func(f field) bool{
+		func(f field) bool { return f.role == roleMirror && IsRemote(f.value) },
+		func(f field) bool { return f.isPlainURL() && f.value != "" },
+		func(f field) bool { return f.role == roleDest && f.value != "" && b.base != nil },
+	} {
+		if i := slices.IndexFunc(fields, rule); i >= 0 && found == nil {
+			return []int{i}
+		}
+	}
+	return found
+}
+
+// isHostPath reports whether a field such as "fastq_ftp" has an FTP URL without a scheme.
+func isHostPath(f field) bool {
+	host, _, found := strings.Cut(f.value, "/")
+	return found && strings.Contains(strings.Trim(host, "."), ".") && strings.HasSuffix(strings.ToLower(f.label), "ftp")
+}
+
+// splitSources returns the URLs of a field. Semicolons, which URLs may contain, separate URLs only if
+// the field has no scheme or the digest field has as many values.
+func splitSources(f field, fields []field) []string {
+	sources := strings.Split(f.value, ";")
+	if isHostPath(f) {
+		for i := range sources {
+			sources[i] = "ftp://" + sources[i]
+		}
+		return sources
+	}
+	paired := func(d field) bool { return d.role == roleDigest && strings.Count(d.value, ";") == len(sources)-1 }
+	if slices.ContainsFunc(fields, paired) && !slices.ContainsFunc(sources, func(s string) bool { return !isSource(s) }) {
+		return sources
+	}
+	return []string{f.value}
+}
+
+// resolve makes a relative URL absolute if there is a base.
+func (b *builder) resolve(source string) string {
+	if b.base == nil || strings.Contains(source, "://") {
+		return source
+	}
+	if base := b.base.String(); locator.IsObject(base) { // keys are not percent-encoded
+		return "s3://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
+	}
+	reference, err := url.Parse(source)
+	if err != nil || reference.Scheme != "" {
+		reference = &url.URL{Path: source}
+	}
+	return b.base.ResolveReference(reference).String()
+}
+
+// isMirror reports whether a field has another URL of the file of a source field. A link to a home
+// page or a license must not be tried when the source fails.
+func isMirror(f, source field) bool {
+	switch {
+	case !IsRemote(f.value):
+		return false
+	case f.role == roleMirror, !f.member && f.label == source.label, !f.member && f.label == "":
+		return true
+	}
+	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && locator.RemoteName(f.value) == locator.RemoteName(source.value)
+}
+
+// use applies a field to the file that it describes, or warns if the author may expect that.
+func (b *builder) use(files []file, fields []field, f field) error {
+	var entries []Entry
+	if i := slices.IndexFunc(files, func(x file) bool { return x.subject == f.subject }); i >= 0 {
+		entries = files[i].entries
+	} else if f.subject == "" && len(files) == 1 {
+		entries = files[0].entries
+	}
+	first := &files[0].entries[0]
+	switch {
+	case isMirror(f, fields[files[0].source]):
+		first.Mirrors = append(first.Mirrors, f.value)
+	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
+		return b.describe(entries, f)
+	case f.role != roleDigest && IsRemote(f.value) && !f.member:
+		b.warn("%s has URLs that are not used; a column of mirrors is called \"mirror\"", f)
+	case f.role == roleDest && len(entries) == 1:
+		return b.name(&entries[0], fields, f)
+	case f.role == roleDest, f.role == roleOption, f.role == roleMirror && f.subject == "" && !isMissing(f.value):
+		b.warn("%s is not used", f)
+	default:
+		b.warnIfDigest(f)
+	}
+	return nil
+}
+
+// describe applies a field with digests or sizes, which has a value for each entry.
+func (b *builder) describe(entries []Entry, f field) error {
+	values := []string{f.value}
+	if len(entries) > 1 && !isMissing(f.value) {
+		if values = strings.Split(f.value, ";"); len(values) != len(entries) {
+			return fmt.Errorf("%s has %d values for %d URLs", f, len(values), len(entries))
+		}
+	}
+	for i, value := range values {
+		f.value = value
+		if f.role == roleSize {
+			b.addSize(&entries[i], f)
+		} else if err := b.addDigest(&entries[i], f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *builder) addSize(e *Entry, f field) {
+	size, err := strconv.ParseInt(strings.TrimSuffix(f.value, ".0"), 10, 64)
+	switch {
+	case isMissing(f.value):
+	case err != nil:
+		b.unreadableSize = true
+		b.warn("%s is not a whole number of bytes in every entry, so sizes are not checked", f)
+	default:
+		e.Size = cmp.Or(max(0, size), e.Size)
+	}
+}
+
+// name sets the destination of an entry. JSON has only "name" for that, without folders.
+func (b *builder) name(e *Entry, fields []field, f field) error {
+	isName := func(f field) bool { return strings.EqualFold(f.label, "name") && f.value != "" }
+	switch {
+	case !f.member && e.Dest != "":
+		return errors.New("there are two destinations")
+	case !f.member:
+		e.Dest = f.value
+	case isName(f):
+		e.Dest = locator.SafeName(f.value)
+	case !slices.ContainsFunc(fields, isName) && f.value != locator.RemoteName(e.URL):
+		b.warn("%s is not used; the name of a file belongs in \"name\"", f)
+	}
+	return nil
+}

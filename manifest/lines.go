@@ -1,0 +1,225 @@
+package manifest
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"godwit/transfer/locator"
+)
+
+// lineParser reads a list that has one download a line.
+type lineParser struct {
+	*builder
+	// separator separates the cells of a line.
+	separator rune
+	// columns are the cells of the heading, empty without a heading.
+	columns []string
+}
+
+func (b *builder) parseLines(text string) error {
+	p := lineParser{builder: b, separator: '\t'}
+	lines := strings.Split(text, "\n")
+	for i := p.findHeading(lines); i < len(lines); i++ {
+		if err := p.line(i+1, lines[i]); err != nil {
+			return locate(err, "line", i+1)
+		}
+	}
+	return nil
+}
+
+// isBlank reports whether a character around a text is ignored: white space, also that of web
+// pages, and characters without width.
+func isBlank(r rune) bool {
+	return unicode.IsSpace(r) || strings.ContainsRune("\u200B\u2060\uFEFF", r)
+}
+
+func isComment(trimmed string) bool {
+	return strings.Trim(trimmed, ",;\t ") == "" || strings.HasPrefix(trimmed, "#") || strings.HasPrefix(trimmed, "```")
+}
+
+func (p *lineParser) line(n int, text string) error {
+	trimmed := strings.TrimFunc(text, isBlank)
+	if isComment(trimmed) {
+		return nil
+	}
+	if len(p.columns) > 0 && p.separator == '\t' && !isOption(trimmed) && strings.Count(text, "\t") == len(p.columns)-1 {
+		return p.add(n, p.fields(p.cells(text))) // a leading tab follows an empty cell
+	}
+	if indented := !strings.HasPrefix(text, trimmed); !indented || startsWithURL(trimmed) {
+		return p.add(n, p.fields(p.cells(trimmed)))
+	}
+	return p.option(trimmed)
+}
+
+// startsWithURL reports whether a text begins with a URL, after quotes and list marks.
+func startsWithURL(text string) bool { return isSource(strings.TrimLeft(text, `"'<“‘-*• `)) }
+
+// findHeading reads the last line that names columns before the first download, and returns the
+// number of lines up to and including it. Lines above the heading are a title.
+func (p *lineParser) findHeading(lines []string) (skip int) {
+	for i, line := range lines[:min(len(lines), maxTitleLines)] {
+		trimmed := strings.TrimFunc(line, isBlank)
+		switch {
+		case isComment(trimmed):
+		case p.heading(line):
+			skip = i + 1
+		case hasAddress(trimmed):
+			return skip
+		}
+	}
+	return skip
+}
+
+// maxTitleLines is the number of lines in which a heading is looked for.
+const maxTitleLines = 1000
+
+// hasAddress reports whether the first word of any cell has a slash.
+func hasAddress(line string) bool {
+	return slices.ContainsFunc(strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(separators, r) }), func(cell string) bool {
+		word, _, _ := strings.Cut(strings.TrimLeft(cell, "-*• "), " ")
+		return strings.Contains(word, "/")
+	})
+}
+
+const separators = "\t,;|"
+
+// heading reads a line that names the columns, and reports whether the line does.
+func (p *lineParser) heading(text string) bool {
+	if separator, found := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "sep="); found && len(separator) == 1 {
+		p.separator = rune(separator[0])
+		return true
+	}
+	if strings.Contains(text, "://") {
+		return false
+	}
+	var best []string
+	for _, separator := range separators {
+		if cells := splitCells(text, separator); len(cells) > len(best) && p.namesColumns(cells) {
+			p.separator, p.columns, best = separator, cells, cells
+		}
+	}
+	return best != nil
+}
+
+// namesColumns reports whether cells are the names of columns and not paths.
+func (p *lineParser) namesColumns(cells []string) bool {
+	return slices.ContainsFunc(cells, func(cell string) bool {
+		name := p.nameOf(cell)
+		if strings.ContainsAny(cell, "/.") || name.role != roleURL && name.role != roleDigest {
+			return false
+		}
+		return name.role == roleURL && name.subject == "" || len(cells) > 1 && !strings.ContainsAny(cells[0], "/.")
+	})
+}
+
+// splitCells splits a line and removes quotes.
+func splitCells(text string, separator rune) []string {
+	cells := strings.Split(text, string(separator))
+	if strings.Contains(text, `"`) {
+		r := csv.NewReader(strings.NewReader(text))
+		r.Comma, r.LazyQuotes, r.TrimLeadingSpace = separator, true, separator != '\t'
+		if quoted, err := r.Read(); err == nil {
+			cells = quoted
+		}
+	}
+	for i, cell := range cells {
+		cells[i] = unquote(strings.TrimFunc(cell, isBlank))
+	}
+	return cells
+}
+
+// unquote removes quotes and brackets around a URL or a name.
+func unquote(s string) string {
+	for _, pair := range []string{`""`, `''`, `<>`, `“”`, `‘’`} {
+		marks := []rune(pair)
+		if inner, found := strings.CutPrefix(s, string(marks[0])); found {
+			if inner, found = strings.CutSuffix(inner, string(marks[1])); found {
+				return strings.TrimFunc(inner, isBlank)
+			}
+		}
+	}
+	return s
+}
+
+// cells splits a line. Commas and semicolons separate cells only if the heading or a quote shows
+// it, because URLs contain them.
+func (p *lineParser) cells(text string) []string {
+	if len(p.columns) < 2 && strings.HasPrefix(text, `"`) && !strings.Contains(text, "\t") {
+		for _, separator := range ",;" {
+			if strings.Contains(text, `"`+string(separator)) {
+				return splitCells(text, separator)
+			}
+		}
+	}
+	for _, mark := range []string{"- ", "* ", "• "} {
+		text = strings.TrimPrefix(text, mark)
+	}
+	// The format of sha256sum with a URL for the name, or the reverse.
+	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, IsRemote) && slices.ContainsFunc(words, looksLikeDigest) {
+		return words
+	}
+	return splitCells(text, p.separator)
+}
+
+// fields names the cells of a line by the heading or, where there is none, by their values.
+func (p *lineParser) fields(cells []string) []field {
+	fields := make([]field, len(cells))
+	for i, cell := range cells {
+		f := field{value: cell, column: i + 1}
+		switch {
+		case i < len(p.columns):
+			f.label, f.fieldName = p.columns[i], p.nameOf(p.columns[i])
+		case IsRemote(cell):
+			f.role = roleMirror
+		case isBlobName(cell):
+			f.role = roleDest
+			p.warn("%s is used as a file name; write a checksum as ALGORITHM:HEX", f)
+		case looksLikeDigest(cell):
+			f.role = roleDigest
+		case i == 0 && (locator.InStore(cell) || p.base != nil || !slices.ContainsFunc(cells, IsRemote)):
+			f.role = roleURL
+		default:
+			f.role = roleDest
+		}
+		fields[i] = f
+	}
+	return fields
+}
+
+func isOption(text string) bool {
+	key, _, found := strings.Cut(text, "=")
+	return found && strings.Trim(key, "abcdefghijklmnopqrstuvwxyz-") == "" && !strings.Contains(text, "\t")
+}
+
+// option applies an option in the syntax of aria2 to the last entry.
+func (p *lineParser) option(text string) error {
+	if len(p.Entries) == 0 {
+		return errors.New("an option stands before the first URL")
+	}
+	e := &p.Entries[len(p.Entries)-1]
+	key, value, found := strings.Cut(text, "=")
+	if !found {
+		return errors.New("an option is written name=value")
+	}
+	switch key {
+	case "out":
+		e.Dest = value
+	case "dir":
+		e.Dir = value
+	case "checksum":
+		return p.addDigest(e, field{label: key, value: value, member: true})
+	case "header":
+		e.Headers = append(e.Headers, value)
+	case "referer":
+		e.Headers = append(e.Headers, "Referer: "+value)
+	case "user-agent":
+		e.Headers = append(e.Headers, "User-Agent: "+value)
+	default:
+		return fmt.Errorf("there is no option %.40q here; known are out, dir, checksum, header, referer and user-agent", key)
+	}
+	return nil
+}
