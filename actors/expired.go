@@ -58,5 +58,5 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 		return false
 	}
 	there, err := s.cfg.stores().Of(&t.Spec, t.Spec.Destination).Stat(ctx, places.Name(t.Spec.Destination))
-	return err == nil && there.Token == t.Gen.Token
+	return err == nil && (there.Token == t.Gen.Token || there.ETag == t.Gen.Stored)
 }

@@ -2,16 +2,15 @@ package actors
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
-	"slices"
 
 	"godwit/actors/job"
 	"godwit/actors/record"
+	"godwit/endpoint"
 	"godwit/transfer"
 	"godwit/transfer/content"
-	"godwit/transfer/errcode"
+	"godwit/transfer/current"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -49,31 +48,29 @@ func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.V
 }
 
 func (s *System) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
-	spec.Headers = slices.Clone(spec.Headers)
-	if known.ETag != "" {
-		spec.Headers = append(spec.Headers, remote.Header{Name: "If-None-Match", Value: known.ETag})
-	}
-	if known.LastModified != "" {
-		spec.Headers = append(spec.Headers, remote.Header{Name: "If-Modified-Since", Value: known.LastModified})
-	}
 	answer, err := s.cfg.stores().Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
-	if failed := (*errcode.Error)(nil); errors.As(err, &failed) && failed.Status == http.StatusNotModified {
-		return Inspected{Unchanged: true, Size: content.UnknownSize, Validator: known}, nil
-	}
 	if err != nil {
 		return Inspected{}, record.AsError(err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	found := Inspected{
 		Response: answer.Shown, Validator: answer.Validator, Size: answer.Size,
-		Name: remote.AnswerName(answer.Shown, spec.Source),
-		// The server may ignore conditions, but return the same tag.
-		Unchanged: known.ETag != "" && known.Strong() && known.ETag == answer.Validator.ETag,
+		Name:      remote.AnswerName(answer.Shown, spec.Source),
+		Unchanged: isKnown(known, answer),
 	}
-	if read > 0 {
+	if read > 0 && !found.Unchanged {
 		if found.Content, err = io.ReadAll(io.LimitReader(answer.Body, read)); err != nil {
 			return Inspected{}, record.AsError(err)
 		}
 	}
 	return found, nil
+}
+
+// isKnown reports whether a response has the version that a caller names by entity tag and date. The
+// caller vouches for its copy, and does not say when that was fetched.
+func isKnown(known content.Validator, resp *endpoint.Response) bool {
+	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
+	source := &current.Source{Version: current.Version{Validator: resp.Validator, Size: resp.Size}}
+	remembered := &current.Remembered{Version: current.Version{Validator: known, Size: content.UnknownSize}}
+	return current.Compare(source, current.Destination{Hidden: true}, remembered, current.Policy{TrustHidden: true}) == current.Unchanged
 }

@@ -81,6 +81,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
 			Share:         s.sharing.Source,
+			LastType:      s.lastType,
 			Syncing:       make(chan struct{}, cfg.maxSyncing()),
 			Publish:       s.hub.Publish, Spooled: s.spool.Owns, DropTimeout: cfg.CallTimeout,
 			CreateTask: func(ctx context.Context, state *task.State) error {

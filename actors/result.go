@@ -5,15 +5,20 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"strings"
-	"time"
 
-	"godwit/actors/places"
+	"godwit/actors/catalog"
 	"godwit/actors/record"
+	"godwit/actors/sets/requests"
+	"godwit/endpoint"
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -45,22 +50,102 @@ func (s *System) findResult(ctx context.Context, t *transfer.State, there storag
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false
 	}
-	if locator.InStore(t.Spec.Source) && !s.isUnchanged(ctx, t, there) {
+	if !locator.InStore(t.Spec.Source) {
+		// Servers are not asked: whoever wants to know calls FindResult.
+		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
+		return true
+	}
+	c, err := s.compare(ctx, &t.Spec, asDestination(there), nil, current.Policy{Adopt: true})
+	if err != nil || !c.Unchanged {
 		return false
 	}
-	t.FindResult(there.Token, there.Size)
+	t.FindResult(asDestination(there), c.response, c.Source.Validator)
 	return true
 }
 
-// isUnchanged reports whether a file or object is older than the result that was made of it, and notes
-// its version. (Servers are not asked: whoever wants to know says --if-newer.)
-func (s *System) isUnchanged(ctx context.Context, t *transfer.State, result storage.ObjectInfo) bool {
-	found, err := s.Inspect(ctx, t.Spec, content.Validator{}, 0)
-	if err != nil {
-		return false
+// FindResult returns the completed download whose result is at the destination of a spec and is
+// what the source has now; nil if the content must be downloaded. With adopt, a destination without
+// a record is accepted as [current.Policy] says, and is recorded as a skipped transfer with the id
+// of the spec, so that later calls compare versions. The spec must come from request.Normalize.
+func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+	if e := s.cfg.Access.Check(&spec); e != nil {
+		return nil, e
 	}
-	t.Response = found.Response
-	source, err := s.cfg.stores().Of(&t.Spec, t.Spec.Source).Stat(ctx, places.Name(t.Spec.Source))
-	// S3 tells times in seconds.
-	return err == nil && source.Size == result.Size && !source.Changed.Truncate(time.Second).After(result.ModTime)
+	msg := s.newTransfer(spec, false)
+	t := &msg.State
+	t.Spec.Site = s.siteOf(ctx, &t.Spec)
+	there, exists := s.destination(ctx, &t.Spec)
+	if !exists {
+		return nil, nil
+	}
+	last, err := s.lastDownload(ctx, &t.Spec)
+	if err != nil {
+		return nil, err
+	}
+	var remembered *current.Remembered
+	if last != nil {
+		remembered = last.State.Remembered()
+		remembered.Requested = endpoint.Identify(last.State.Spec.Source)
+		// A copy that findResult has recognized by its token is no file of unknown origin.
+		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
+	}
+	if spec.BodySource != "" || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
+		return nil, nil
+	}
+	c, err := s.compare(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})
+	if err != nil || !c.Unchanged {
+		return nil, err
+	}
+	if last != nil {
+		return last, nil
+	}
+	if err := requests.CheckNew(ctx, s.setRequests, &t.Spec); err != nil {
+		return nil, err
+	}
+	t.FindResult(there, c.response, c.Source.Validator)
+	res, err := s.Request(ctx, msg)
+	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || err == nil && !res.Created {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return res.Snapshot, nil
+}
+
+// lastDownloadsPage is how many transfers lastDownload lists at a time. The first is nearly always
+// the one.
+const lastDownloadsPage = 4
+
+// lastDownload returns the newest completed download to the destination of a spec that remembers a
+// version, or nil.
+func (s *System) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
+	q := Query{
+		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.Destination,
+		Order: catalog.ByEnd, Descending: true, Limit: lastDownloadsPage,
+	}
+	for {
+		page, err := s.List(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, snap := range page.Transfers {
+			if snap.State.Remembered() != nil {
+				return snap, nil
+			}
+		}
+		if page.Next == nil {
+			return nil, nil
+		}
+		q.After = *page.Next
+	}
+}
+
+// lastType returns the Content-Type of the last download of the same URL to the destination of a
+// spec, "" if none is known.
+func (s *System) lastType(ctx context.Context, spec *request.Spec) string {
+	last, err := s.lastDownload(ctx, spec)
+	if err != nil || last == nil || locator.RedactURL(last.State.Spec.Source) != locator.RedactURL(spec.Source) {
+		return ""
+	}
+	return last.State.Response.ContentType()
 }

@@ -158,6 +158,15 @@ func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb
 	return call[*pb.InspectSourceResponse](ctx, c, operation{name: "inspect source", noTimeout: true}, req)
 }
 
+// FindResult returns the completed download whose result is at the destination of t and is what the
+// source has now, or nil if the content must be downloaded. With adopt, a destination for which no
+// download is recorded is accepted if it has the size of the source and is not older.
+func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*pb.Transfer, error) {
+	op := operation{name: "find result", id: t.GetId(), noTimeout: true}
+	res, err := call[*pb.FindResultResponse](ctx, c, op, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
+	return res.GetTransfer(), err
+}
+
 // Explain returns the transfer and, in words, why it does not run, the binding
 // constraint first, or how fast it is and what limits it.
 func (c *Client) Explain(ctx context.Context, id string) (*pb.Transfer, []string, error) {

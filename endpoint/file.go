@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"net/http"
-	"strings"
 	"time"
 
 	"godwit/transfer/content"
@@ -32,9 +31,6 @@ func (f File) Answer(req Request) (*Response, *errcode.Error) {
 		r.Validator.LastModified = f.Modified.UTC().Format(http.TimeFormat)
 		r.Shown.Headers = []remote.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
 	}
-	if f.unchanged(req.Headers) {
-		return nil, &errcode.Error{Code: errcode.Status, Status: http.StatusNotModified, Message: "the file has not changed"}
-	}
 	if e := differs(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
@@ -50,15 +46,4 @@ func (f File) Answer(req Request) (*Response, *errcode.Error) {
 		r.Length = 0
 	}
 	return r, nil
-}
-
-// unchanged tells that a condition says so that was meant for HTTP.
-func (f File) unchanged(headers []remote.Header) bool {
-	for _, h := range headers {
-		if strings.EqualFold(h.Name, "If-Modified-Since") && !f.Modified.IsZero() {
-			since, err := http.ParseTime(h.Value)
-			return err == nil && !f.Modified.Truncate(time.Second).After(since)
-		}
-	}
-	return false
 }

@@ -28,6 +28,16 @@ func resourceOf(requested, final *url.URL) string {
 	return resource
 }
 
+// Identify returns what two URLs of the same resource have in common, whatever their signatures are.
+// It contains no secret.
+func Identify(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil || locator.InStore(rawURL) || locator.OnFileServer(rawURL) {
+		return locator.ShownLocation(rawURL)
+	}
+	return identify(u)
+}
+
 func identify(u *url.URL) string {
 	query := u.Query()
 	for name := range query {

@@ -366,3 +366,39 @@ func TestWarmSetRefuses(t *testing.T) {
 		t.Errorf("there are %v", all)
 	}
 }
+
+// A new version may have an earlier date, and a web page is no new version.
+func TestWarmSetComparesVersions(t *testing.T) {
+	var mu sync.Mutex
+	content, modified := "first", time.Now().Add(-time.Hour)
+	publish := func(next string) {
+		mu.Lock()
+		defer mu.Unlock()
+		content, modified = next, modified.Add(-time.Hour)
+	}
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		http.ServeContent(w, r, "", modified, strings.NewReader(content))
+	}))
+	defer origin.Close()
+	s := newShelf(t, nil)
+	list := func(name string) {
+		s.change(func() { s.list = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, origin.URL+"/"+name) } })
+	}
+	list("export")
+	p := newParity(t)
+	p.warm(s, func(set *pb.WarmSet) { set.Keep = 2 })
+	wantOutcomes(t, p.ran(), "export:NEW")
+	wantOutcomes(t, p.runAgain(), "export:UNCHANGED")
+	publish("older")
+	wantOutcomes(t, p.runAgain(), "export:NEW")
+	publish("<html><title>Sign in</title></html>")
+	set := p.runAgain()
+	wantOutcomes(t, set, "export:FAILED source.web_page")
+	p.wantFile(filepath.Base(set.GetItems()[0].GetDestination()), "older")
+	list("a.zip")
+	if warnings := p.runAgain().GetItems()[0].GetWarnings(); len(warnings) != 1 || warnings[0].GetCode() != "source.web_page" {
+		t.Errorf("the first download of a page has the warnings %v", warnings)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"godwit/transfer/parts"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // onRecovered takes over a transfer whose last steps are unknown. Its first write claims the
@@ -115,6 +116,11 @@ func (m *machine) onOpened(ev Opened) {
 	if !m.running() {
 		return
 	}
+	if ev.Page == webpage.Refuse {
+		m.recordAttempt(ev.Response.StatusCode, ev.PageErr)
+		m.onRefused(ev.PageErr)
+		return
+	}
 	before := m.Response
 	m.Response = ev.Response
 	m.recordAttempt(ev.Response.StatusCode, nil)
@@ -163,6 +169,9 @@ func (m *machine) onSameContent(ev Opened) {
 		if ev.Offset > 0 && !ev.Validator.Strong() {
 			m.Gen.Mixed = true // nothing says that it is the same version
 		}
+		if ev.Offset == 0 {
+			m.Gen.Warning = ev.PageErr
+		}
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "the server sends everything where a part was asked for"), m.Spec.Retries)
@@ -187,7 +196,7 @@ func (m *machine) onOtherContent(ev Opened, wasPage bool) {
 		// checked, unless it already covers bytes that would be fetched again.
 		m.Gen.Validator, m.Gen.Source, m.Gen.Mixed = ev.Validator, m.SourceIndex, true
 		m.fetchOrBegin()
-	case ev.Response.Page() && !wasPage && m.Gen.Ledger.Count() > 0:
+	case (ev.Response.Page() && !wasPage || ev.Page == webpage.Warn && m.Gen.Warning == nil) && m.Gen.Ledger.Count() > 0:
 		m.onRefused(remote.PageError(ev.Response.StatusCode))
 	case mirror:
 		m.retryLater(errcode.Errorf(errcode.SourceChanged, "a mirror serves other content than the first source"), m.Spec.Retries)
@@ -245,6 +254,7 @@ func (m *machine) newGeneration(ev Opened) {
 		Source:    m.SourceIndex,
 		Validator: ev.Validator,
 		Plan:      plan,
+		Warning:   ev.PageErr,
 		Resumable: ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 	}
 	if m.comparable(ev.Checksum) {

@@ -152,6 +152,10 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 // sameFile reports whether equal validators of two specs mean equal content. Many servers make
 // validators from time and length, which can be the same for different files.
 func sameFile(a, b *request.Spec) bool {
-	sameRequest := a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
-	return sameRequest && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))
+	return SameRequest(a, b) && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))
+}
+
+// SameRequest reports whether two specs have the same method and body.
+func SameRequest(a, b *request.Spec) bool {
+	return a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }

@@ -8,6 +8,7 @@ import (
 	"godwit/transfer/parts"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // Event is an input of Apply. The set is closed.
@@ -86,6 +87,9 @@ type (
 		Ranges bool
 		// Checksum is the digest of the whole content from the server.
 		Checksum content.Checksum
+		// Page says whether the body is an unexpected web page, and PageErr describes that.
+		Page    webpage.Verdict
+		PageErr *errcode.Error
 	}
 	// OpenFailed reports that Open failed.
 	OpenFailed struct{ Err *errcode.Error }
@@ -120,8 +124,12 @@ type (
 	}
 	// Digested answers Digest. Other is the digest in the other algorithm of State.Digests.
 	Digested struct{ SHA256, Other string }
-	// Published answers Complete, with the CRC-64/NVME of the whole content.
-	Published struct{ CRC64 uint64 }
+	// Published answers Complete, with the CRC-64/NVME of the whole content and the ETag of the
+	// result.
+	Published struct {
+		CRC64 uint64
+		ETag  string
+	}
 	// StoreFailed reports an error of the store in Begin, ListParts, Digest, Complete or for a
 	// part.
 	StoreFailed struct {

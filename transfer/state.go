@@ -108,6 +108,11 @@ type Generation struct {
 	// computed while bytes arrive.
 	Hashed      []byte
 	HashedBytes int64
+	// Stored is the ETag of the published result in its store; "" before that, and in records of
+	// earlier versions.
+	Stored string
+	// Warning is set if the content is a web page where another kind of file is expected.
+	Warning *errcode.Error
 }
 
 // Attempt is one request to a source or a server.
@@ -209,14 +214,6 @@ type State struct {
 	// then; not recorded.
 	Persisted      time.Time
 	PersistedBytes int64
-}
-
-// FindResult completes a new transfer whose result exists: an earlier one with the same request has
-// left it, size bytes with a token, and its record was deleted since. Nobody is notified again.
-func (s *State) FindResult(token string, size int64) {
-	s.Phase, s.Queued, s.Finished = PhaseCompleted, time.Time{}, s.Created
-	s.Skipped, s.Announced = true, true
-	s.Gen.Token, s.Gen.Plan = token, parts.Plan{Size: size, PartSize: max(size, 1)}
 }
 
 // Size returns the size of the content in bytes: from the source or, before it has answered, the

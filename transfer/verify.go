@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"fmt"
 	"slices"
 
 	"godwit/transfer/content"
@@ -58,7 +57,7 @@ func (s *State) CompareCRC64(sum uint64) *errcode.Error {
 	if s.Gen.ServerChecksum.Algorithm != content.CRC64 {
 		return nil
 	}
-	return s.compareServer(content.Checksum{Algorithm: content.CRC64, Digits: fmt.Sprintf("%016x", sum)})
+	return s.compareServer(content.CRC64Checksum(sum))
 }
 
 func (s *State) compareServer(found content.Checksum) *errcode.Error {

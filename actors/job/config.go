@@ -60,6 +60,9 @@ type Config struct {
 	// Share returns the source of a transfer, which may copy the bytes of another transfer, and
 	// calls copies when that starts and ends; nil if transfers do not share.
 	Share func(s *transfer.State, origin fetch.Opener, copies func(bool)) fetch.Opener
+	// LastType returns the Content-Type of the last completed download to the destination of a
+	// spec, "" if none is known; it may be nil.
+	LastType func(ctx context.Context, spec *request.Spec) string
 	// Publish delivers a snapshot to watchers. It must not be changed any more.
 	Publish func(id string, s *record.Snapshot)
 	// CreateTask records a task if there is none with its id.

@@ -172,7 +172,7 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
 		req.Validator = t.state.Gen.Validator
 	}
-	body, first := t.storedBody(), t.firstBytes()
+	body, first, page := t.storedBody(), t.firstBytes(), t.pageCheck(e.URL)
 	source := t.share(ctx)
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		body.sendWith(c, &req)
@@ -183,13 +183,14 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 		if err != nil {
 			return body.failed(err)
 		}
+		ev := page.judge(c, resp, transfer.Opened{
+			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: resp.Offset, Ranges: resp.Ranges,
+			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum,
+		})
 		if !run.Keep(resp) {
 			return nil
 		}
-		return transfer.Opened{
-			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: resp.Offset, Ranges: resp.Ranges,
-			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum,
-		}
+		return ev
 	})
 }
 
@@ -305,10 +306,11 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		if e.Upload == (transfer.UploadRef{}) {
 			return put(c, memory, store, name, opts)
 		}
-		if _, err := store.Complete(c, storage.Upload(e.Upload), parts, opts); err != nil {
+		info, err := store.Complete(c, storage.Upload(e.Upload), parts, opts)
+		if err != nil {
 			return storeFailed(err)
 		}
-		return transfer.Published{CRC64: opts.CRC64}
+		return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
 	})
 }
 

@@ -74,12 +74,13 @@ func put(ctx context.Context, m *fetch.Memory, store storage.ObjectStore, name s
 		defer m.Pool.Put(content)
 		opts.ContentType = m.ContentType
 	}
-	if _, err := store.Put(ctx, name, content, opts); err != nil {
+	info, err := store.Put(ctx, name, content, opts)
+	if err != nil {
 		failed := storeFailed(err)
 		if content != nil && storage.KindOf(err) != storage.ErrUnknown && failed.Err.Code.Class() == errcode.Transient {
 			failed.UploadLost = true // it must be fetched again
 		}
 		return failed
 	}
-	return transfer.Published{CRC64: opts.CRC64}
+	return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
 }

@@ -87,6 +87,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.Group, b.CompletionGroup = s.Group, s.CompletionGroup
 	b.BodySource, b.BodyPin = s.BodySource, encodePin(s.BodyPin)
 	b.ContinueFrom, b.Site = s.ContinueFrom, s.Site
+	b.Previous = s.Previous
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
 	b.WhileAttached = s.WhileAttached
@@ -127,6 +128,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
 	b.Parts, b.Begun = encodeParts(g.Ledger.Parts()), encodeParts(g.Ledger.Beginnings())
 	b.Hashed, b.HashedBytes, b.ServerChecksum = g.Hashed, g.HashedBytes, g.ServerChecksum.String()
+	b.Stored, b.Warning = g.Stored, EncodeError(g.Warning)
 	return b
 }
 
@@ -207,6 +209,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		BodySource:    b.GetBodySource(),
 		BodyPin:       decodePin(b.GetBodyPin()),
 		ContinueFrom:  b.GetContinueFrom(),
+		Previous:      b.GetPrevious(),
 		Site:          b.GetSite(),
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
@@ -241,6 +244,7 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, Token: b.Token,
 		Upload: transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
 		Hashed: b.Hashed, HashedBytes: b.HashedBytes, ServerChecksum: decodeChecksum(b.ServerChecksum),
+		Stored: b.Stored, Warning: DecodeError(b.Warning),
 	}
 	if b.PartSize > 0 {
 		g.Plan.Size = fromSize(b.Size)

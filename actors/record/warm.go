@@ -10,6 +10,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/completion"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/warm"
 )
@@ -164,9 +165,7 @@ func encodeWarm(m *recordpb.WarmState, s *warm.State) {
 			Url: item.URL, Name: item.Name, Checksum: item.Checksum, Outcome: string(item.Outcome), Error: EncodeError(item.Err), Transfer: item.Transfer,
 		}
 		for _, v := range item.Versions {
-			out.Versions = append(out.Versions, &recordpb.WarmVersion{
-				Destination: v.Destination, Etag: v.ETag, LastModified: v.LastModified, Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
-			})
+			out.Versions = append(out.Versions, encodeWarmVersion(&v))
 		}
 		m.Items[i] = out
 	}
@@ -192,14 +191,33 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 			Outcome:   warm.Outcome(in.GetOutcome()), Err: DecodeError(in.GetError()), Transfer: in.GetTransfer(),
 		}
 		for _, v := range in.GetVersions() {
-			item.Versions = append(item.Versions, warm.Version{
-				Destination: v.GetDestination(), ETag: v.GetEtag(), LastModified: v.GetLastModified(), Size: v.GetSize(),
-				Checksum: v.GetChecksum(), Stored: v.GetStored(), Time: FromTimestamp(v.GetTime()),
-			})
+			item.Versions = append(item.Versions, decodeWarmVersion(v))
 		}
 		s.Items = append(s.Items, item)
 	}
 	return s
+}
+
+func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
+	m := &recordpb.WarmVersion{
+		Destination: v.Destination, Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
+		Etag: v.Validator.ETag, LastModified: v.Validator.LastModified, Date: Timestamp(v.Validator.Date),
+		Encoding: v.Validator.Encoding, Resource: v.Validator.Resource, Requested: v.Requested, Warning: EncodeError(v.Warning),
+	}
+	if v.HasCRC64 {
+		m.Crc64 = new(v.CRC64)
+	}
+	return m
+}
+
+func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
+	return warm.Version{
+		Destination: m.GetDestination(), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
+		Validator: content.Validator{
+			ETag: m.GetEtag(), LastModified: m.GetLastModified(), Date: FromTimestamp(m.GetDate()), Encoding: m.GetEncoding(), Resource: m.GetResource(),
+		},
+		CRC64: m.GetCrc64(), HasCRC64: m.Crc64 != nil, Requested: m.GetRequested(), Warning: DecodeError(m.GetWarning()),
+	}
 }
 
 // SameWarmSet reports whether two specs ask for the same. A webhook without a secret stands for

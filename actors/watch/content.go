@@ -11,7 +11,6 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/transfer"
-	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -39,7 +38,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination), Type: contentType(&state.Response),
+			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination), Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:
@@ -60,15 +59,6 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return content, nil
 		}
 	}
-}
-
-func contentType(r *remote.Response) string {
-	for _, h := range r.Headers {
-		if strings.EqualFold(h.Name, "Content-Type") {
-			return h.Value
-		}
-	}
-	return ""
 }
 
 // TagOf returns the tag of a generation. It is derived from the token of its object, which is

@@ -30,6 +30,8 @@ type Engine interface {
 	Summary(ctx context.Context) (actors.Summary, error)
 	// Inspect asks the source of a download for what it is.
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
+	// FindResult returns the completed download whose result is current, or nil.
+	FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error)
 	// Explain adds sentences about why the transfer does not run.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe says what the content of a download is. It waits for the source's answer.

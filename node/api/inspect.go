@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -51,6 +52,28 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	}
 	if found.Size >= 0 {
 		out.Size = &found.Size
+	}
+	return connect.NewResponse(out), nil
+}
+
+func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
+	w, e := s.wanted(req.Msg.GetTransfer(), req.Header())
+	if e != nil {
+		return nil, e
+	}
+	if w.Direction != request.Download {
+		return nil, &errcode.Error{Code: errcode.Enum, Field: "transfer.direction", Message: "only a download has a result to compare"}
+	}
+	snap, err := s.engine.FindResult(ctx, w.Spec, req.Msg.GetAdopt())
+	if errors.As(err, &e) {
+		err = translate.WithField(e, "transfer.")
+	}
+	if err != nil {
+		return nil, err
+	}
+	out := &pb.FindResultResponse{}
+	if snap != nil {
+		out.Transfer = translate.ToMessage(snap)
 	}
 	return connect.NewResponse(out), nil
 }

@@ -405,6 +405,26 @@ paths:
                 $ref: '#/components/schemas/InspectSourceResponse'
         default:
           $ref: '#/components/responses/Failure'
+  /godwit.v1.TransferService/FindResult:
+    post:
+      operationId: FindResult
+      tags: [TransferService]
+      description: 'Tells whether the destination of a download already holds what its source has now, so that nothing needs to be downloaded.'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/FindResultRequest'
+      responses:
+        '200':
+          description: The outcome.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/FindResultResponse'
+        default:
+          $ref: '#/components/responses/Failure'
   /godwit.v1.TransferService/ExplainTransfer:
     post:
       operationId: ExplainTransfer
@@ -2455,6 +2475,23 @@ components:
         expireTime:
           type: string
           format: date-time
+    FindResultRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        transfer:
+          $ref: '#/components/schemas/Transfer'
+          description: 'The download, as for CreateTransfer.'
+        adopt:
+          type: boolean
+          description: 'Also accepts a destination for which no download is recorded, if it has the size of the source and is not older. It is recorded as a skipped transfer with the given id.'
+    FindResultResponse:
+      x-go-name: FindResultAnswer
+      type: object
+      properties:
+        transfer:
+          $ref: '#/components/schemas/Transfer'
+          description: 'The completed transfer whose result is current; absent if the content must be downloaded.'
     InspectSourceRequest:
       type: object
       additionalProperties: false

@@ -59,6 +59,14 @@ func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[str
 	return &renamed
 }
 
+// warnings returns the list that has a warning, which may be nil.
+func warnings(w *errcode.Error) []*pb.Error {
+	if w == nil {
+		return nil
+	}
+	return []*pb.Error{ErrorMessage(w)}
+}
+
 // ErrorMessage is a failure as API message.
 func ErrorMessage(e *errcode.Error) *pb.Error {
 	message := e.Message

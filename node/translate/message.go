@@ -80,6 +80,7 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
 	}
 	m.WaitReason, m.StartTime = st.WaitReason, moment(spec.Start)
+	m.Warnings = warnings(st.Gen.Warning)
 	if st.Err != nil {
 		m.Error = ErrorMessage(st.Err)
 	}

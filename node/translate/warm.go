@@ -103,6 +103,7 @@ func toWarmItem(i *warm.Item) *pb.WarmItem {
 	}
 	if latest := i.Latest(); latest != nil {
 		m.Destination, m.Size, m.Time = latest.Destination, latest.Size, moment(latest.Time)
+		m.Warnings = warnings(latest.Warning)
 		for _, older := range slices.Backward(i.Versions[:len(i.Versions)-1]) {
 			m.Older = append(m.Older, older.Destination)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/warm"
 )
@@ -93,6 +94,7 @@ type runResult struct {
 
 // Run runs the sets of this node until ctx ends.
 func (k *Manager) Run(ctx context.Context) {
+	ctx = panics.WithLogger(ctx, k.Logger)
 	jobs, done := map[string]*job{}, make(chan runResult)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -111,7 +113,7 @@ func (k *Manager) Run(ctx context.Context) {
 			return
 		}
 		wait := retryDelay
-		if err := k.schedule(ctx, jobs, done); err == nil {
+		if err := panics.Call(ctx, func() error { return k.schedule(ctx, jobs, done) }); err == nil {
 			wait = untilNext(jobs)
 		} else if ctx.Err() == nil {
 			k.Logger.WarnContext(ctx, "warm sets not looked at", slog.Any("error", err))
@@ -233,12 +235,14 @@ func (k *Manager) startIfDue(ctx context.Context, name string, j *job, done chan
 	j.run, j.cancel = state.Run, cancel
 	go func() {
 		defer cancel()
-		r := &run{Manager: k, name: name, state: state}
-		err := r.execute(running)
-		if err != nil {
-			r.cleanUp(ctx)
-		}
-		done <- runResult{name: name, err: err}
+		done <- runResult{name: name, err: panics.Call(running, func() error {
+			r := &run{Manager: k, name: name, state: state}
+			err := r.execute(running)
+			if err != nil {
+				r.cleanUp(ctx)
+			}
+			return err
+		})}
 	}()
 	return nil
 }

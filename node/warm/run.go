@@ -17,10 +17,12 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/actors/retry"
+	"godwit/endpoint"
 	"godwit/manifest"
-	"godwit/storage"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -47,9 +49,9 @@ type run struct {
 	state warm.State
 }
 
-// execute completes the run. After an error the run has to be continued.
+// execute completes the run. After an error the run has to be continued. A panic fails the run.
 func (r *run) execute(ctx context.Context) error {
-	err := r.update(ctx)
+	err := panics.Call(ctx, func() error { return r.update(ctx) })
 	if err == nil || errors.Is(err, errSuperseded) || ctx.Err() != nil {
 		return err
 	}
@@ -135,7 +137,7 @@ func (r *run) list(ctx context.Context) ([]warm.ListEntry, *errcode.Error) {
 	text := r.state.Spec.List
 	if source := r.state.Spec.Download; source.Source != "" {
 		source.Destination = ""
-		found, err := r.inspect(ctx, source, content.Validator{}, warm.MaxList+1)
+		found, err := r.inspect(ctx, source, warm.MaxList+1)
 		if err != nil {
 			return nil, record.AsError(err)
 		}
@@ -184,10 +186,15 @@ func listed(e manifest.Entry) warm.ListEntry {
 	return l
 }
 
-// inspect asks a source, several times if it does not answer.
-func (r *run) inspect(ctx context.Context, source request.Spec, known content.Validator, read int64) (actors.Inspected, error) {
+// inspect describes a source and reads some of its content.
+func (r *run) inspect(ctx context.Context, source request.Spec, read int64) (actors.Inspected, error) {
+	return withRetries(ctx, r, func() (actors.Inspected, error) { return r.System.Inspect(ctx, source, content.Validator{}, read) })
+}
+
+// withRetries asks a source, several times if it does not respond.
+func withRetries[T any](ctx context.Context, r *run, ask func() (T, error)) (T, error) {
 	for failures := 1; ; failures++ {
-		found, err := r.System.Inspect(ctx, source, known, read)
+		found, err := ask()
 		if err == nil || failures == maxTries || record.AsError(err).Code.Class() != errcode.Transient || retry.Wait(ctx, failures, r.Records.Random) != nil {
 			return found, err
 		}
@@ -209,10 +216,10 @@ func (r *run) inspectAll(ctx context.Context) ([]download, error) {
 	all.SetLimit(maxParallel)
 	for i := range r.state.Items {
 		if item := &r.state.Items[i]; item.Outcome == "" {
-			all.Go(func() error {
+			all.Go(panics.Func(ctx, func() error {
 				found[i] = r.inspectItem(ctx, item)
 				return context.Cause(ctx)
-			})
+			}))
 		}
 	}
 	if err := all.Wait(); err != nil {
@@ -241,36 +248,33 @@ func (r *run) inspectItem(ctx context.Context, item *warm.Item) *download {
 		item.Outcome, item.Err = warm.Failed, e
 		return nil
 	}
-	w, latest := &download{request: request, size: request.Size}, item.Latest()
-	known := content.Validator{}
-	if latest != nil && r.isIntact(ctx, latest) && (item.Checksum == "" || item.Checksum == latest.Checksum) {
-		known = content.Validator{ETag: latest.ETag, LastModified: latest.LastModified}
+	w := &download{request: request, size: request.Size}
+	if latest := item.Latest(); latest != nil {
+		kept := request
+		kept.Destination = latest.Destination
+		c, err := withRetries(ctx, r, func() (actors.Comparison, error) {
+			return r.System.Compare(ctx, kept, latest.Remembered(), current.Policy{TrustHidden: true})
+		})
+		switch {
+		case err != nil:
+			item.Outcome, item.Err = warm.Failed, record.AsError(err)
+			return nil
+		case c.Unchanged:
+			item.Outcome = warm.Unchanged
+			return nil
+		case c.Source != nil:
+			w.size = c.Source.Size
+			return w
+		}
 	}
-	if known.Empty() && (r.state.Spec.MaxBytes == 0 || w.size >= 0) {
-		return w
+	if r.state.Spec.MaxBytes > 0 && w.size < 0 {
+		// Only the size is needed. The download will report an error.
+		request.Method = http.MethodHead
+		if found, err := r.inspect(ctx, request, 0); err == nil {
+			w.size = found.Size
+		}
 	}
-	if known.Empty() {
-		request.Method = http.MethodHead // only the size is needed
-	}
-	found, err := r.inspect(ctx, request, known, 0)
-	switch {
-	case err != nil && known.Empty():
-		return w // the download will report the error
-	case err != nil:
-		item.Outcome, item.Err = warm.Failed, record.AsError(err)
-		return nil
-	case !known.Empty() && (found.Unchanged || found.Size == latest.Size && found.Validator.ETag == known.ETag && found.Validator.LastModified == known.LastModified):
-		item.Outcome = warm.Unchanged
-		return nil
-	}
-	w.size = found.Size
 	return w
-}
-
-// isIntact reports whether a version still exists and is unchanged.
-func (r *run) isIntact(ctx context.Context, v *warm.Version) bool {
-	info, err := r.System.Result(ctx, r.specFor(v.Destination))
-	return err == nil && info.ETag == v.Stored || errors.Is(err, storage.ErrNotPermitted)
 }
 
 // specFor returns the spec of a download to a destination.
@@ -291,7 +295,7 @@ func (r *run) startDownloads(ctx context.Context, downloads []download) error {
 	all.SetLimit(maxParallel)
 	for _, w := range downloads {
 		item := &r.state.Items[w.item]
-		all.Go(func() error {
+		all.Go(panics.Func(ctx, func() error {
 			// The transfer may exist even if the call fails.
 			item.Transfer = w.request.ID
 			_, _, err := r.System.Create(ctx, w.request, true)
@@ -304,7 +308,7 @@ func (r *run) startDownloads(ctx context.Context, downloads []download) error {
 			}
 			item.Outcome, item.Err, item.Transfer = warm.Failed, e, ""
 			return nil
-		})
+		}))
 	}
 	if err := all.Wait(); err != nil {
 		return err
@@ -376,17 +380,13 @@ func (r *run) recordResult(ctx context.Context, item *warm.Item, t *transfer.Sta
 		}
 		return
 	}
-	v := warm.Version{Destination: t.Spec.Destination, Size: t.Done(), Checksum: item.Checksum, Time: r.state.Started}
-	for _, h := range t.Response.Headers {
-		switch strings.ToLower(h.Name) {
-		case "etag":
-			v.ETag = h.Value
-		case "last-modified":
-			v.LastModified = h.Value
-		}
+	v := warm.Version{
+		Destination: t.Spec.Destination, Validator: t.Gen.Validator, Size: t.Done(), CRC64: t.CRC64, HasCRC64: t.HasCRC64,
+		Requested: endpoint.Identify(item.URL), Checksum: item.Checksum, Stored: t.Gen.Stored, Warning: t.Gen.Warning, Time: r.state.Started,
 	}
-	if info, err := r.System.Result(ctx, &t.Spec); err == nil {
-		v.Stored = info.ETag
+	if v.Warning != nil {
+		r.Logger.WarnContext(ctx, "a download of a warm set has a warning", slog.String("set", r.name),
+			slog.String("transfer", t.Spec.ID), slog.Any("warning", v.Warning))
 	}
 	for _, old := range r.state.AddVersion(item, v) {
 		if err := r.System.RemoveResult(ctx, r.specFor(old)); err != nil {

@@ -7,6 +7,7 @@ import (
 	"crypto/sha512"
 	"encoding"
 	"encoding/hex"
+	"fmt"
 	"hash"
 	"hash/crc32"
 	"slices"
@@ -40,6 +41,9 @@ func digestSize(name string) int {
 
 // CRC64 is the algorithm that is computed for every content.
 const CRC64 = "crc64nvme"
+
+// CRC64Checksum returns a CRC-64/NVME as a checksum.
+func CRC64Checksum(sum uint64) Checksum { return Checksum{CRC64, fmt.Sprintf("%016x", sum)} }
 
 // serverAlgorithms are the algorithms of servers' digests, the cheapest first.
 var serverAlgorithms = append([]algorithm{

@@ -23,6 +23,16 @@ func (r *Response) Page() bool {
 	return slices.ContainsFunc(r.Headers, func(h Header) bool { return h.Name == "Content-Type" && IsPage(h.Value) })
 }
 
+// ContentType returns the Content-Type of a response, "" if it has none.
+func (r *Response) ContentType() string {
+	for _, h := range r.Headers {
+		if strings.EqualFold(h.Name, "Content-Type") {
+			return h.Value
+		}
+	}
+	return ""
+}
+
 // IsPage reports whether a Content-Type is that of a web page.
 func IsPage(contentType string) bool {
 	return strings.HasPrefix(strings.ToLower(contentType), "text/html")

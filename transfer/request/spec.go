@@ -69,6 +69,9 @@ type Spec struct {
 	// ContinueFrom is where another program has left the first bytes of the content:
 	// file:// or s3://, or "". It may be the destination, which is then replaced.
 	ContinueFrom string
+	// Previous is the location of the version that the result supersedes, if that is not the
+	// destination; "" for none. Warm sets that keep several versions set it.
+	Previous string
 	// Site names the server of its places in S3, as the store does; "" for none, and in
 	// records of earlier versions.
 	Site string
@@ -129,6 +132,18 @@ type Spec struct {
 
 // HasChecksum reports whether a digest is declared, so that wrong content is found in the end.
 func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }
+
+// Checksums returns the declared digests.
+func (s *Spec) Checksums() []content.Checksum {
+	var sums []content.Checksum
+	if s.SHA256 != "" {
+		sums = append(sums, content.Checksum{Algorithm: "sha256", Digits: s.SHA256})
+	}
+	if s.Declared != (content.Checksum{}) {
+		sums = append(sums, s.Declared)
+	}
+	return sums
+}
 
 // ContinuesDestination reports whether an existing destination is replaced only if it is the
 // beginning of the content.

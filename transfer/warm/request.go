@@ -23,6 +23,9 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	d.Source, d.Mirrors, d.Destination = i.URL, slices.Clone(i.Mirrors), s.destination(i)
 	d.ID = s.Run + "-" + request.DeriveID(i.Name, "")[1:17]
 	d.CompletionGroup = s.Run
+	if latest := i.Latest(); latest != nil && latest.Destination != d.Destination {
+		d.Previous = latest.Destination
+	}
 	d.Labels = maps.Clone(d.Labels)
 	if d.Labels == nil {
 		d.Labels = map[string]string{}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -47,14 +48,36 @@ type Item struct {
 // Version is a downloaded content of an item.
 type Version struct {
 	Destination string
-	// ETag and LastModified are from the source, Size is in bytes.
-	ETag, LastModified string
-	Size               int64
+	// Requested identifies the URL in the list, apart from a signature; "" if it is not known.
+	Requested string
+	// Validator is from the source; Size is the number of bytes stored.
+	Validator content.Validator
+	Size      int64
+	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
+	CRC64    uint64
+	HasCRC64 bool
+	// Warning is that of the download, or nil.
+	Warning *errcode.Error
 	// Checksum is the one in the list, "" for none.
 	Checksum string
 	// Stored identifies the content at the destination. It changes whenever that does.
 	Stored string
 	Time   time.Time
+}
+
+// Remembered describes the download of a version.
+func (v *Version) Remembered() *current.Remembered {
+	r := &current.Remembered{Version: current.Version{Validator: v.Validator, Requested: v.Requested, Size: v.Size}, Stored: v.Stored}
+	if r.Validator.Date.IsZero() {
+		r.Validator.Date = v.Time // records of earlier versions have only the start of the run
+	}
+	if v.HasCRC64 {
+		r.Checksums = append(r.Checksums, content.CRC64Checksum(v.CRC64))
+	}
+	if sum, e := content.ReadChecksum(v.Checksum); e == nil {
+		r.Checksums = append(r.Checksums, sum)
+	}
+	return r
 }
 
 // Latest returns the newest version, or nil.
@@ -127,7 +150,7 @@ func (s *State) SetList(list []ListEntry) {
 	names := map[string]bool{}
 	for _, one := range list[:len(list)-s.Omitted] {
 		one.Name = locator.SafePath(one.Name, one.URL)
-		item := Item{ListEntry: one, Versions: respell(known[itemKey(&one)], one.Checksum)}
+		item := Item{ListEntry: one, Versions: known[itemKey(&one)]}
 		if names[one.Name] {
 			item.Versions = nil
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this one its own"})
@@ -135,17 +158,6 @@ func (s *State) SetList(list []ListEntry) {
 		names[one.Name] = true
 		s.Items = append(s.Items, item)
 	}
-}
-
-// respell returns versions in which a checksum that equals that of the list is also spelled like it.
-func respell(versions []Version, checksum string) []Version {
-	versions = slices.Clone(versions)
-	for i := range versions {
-		if sum, e := content.ReadChecksum(versions[i].Checksum); e == nil && sum.String() == checksum {
-			versions[i].Checksum = checksum
-		}
-	}
-	return versions
 }
 
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each

@@ -90,7 +90,7 @@ line, as text or as a table, or are JSON.`,
 	fs.StringVarP(&g.input, "input-file", "i", "", "`file` or URL with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
 	fs.StringVar(&g.base, "base", "", "`URL` that relative URLs in the input file are resolved against")
 	fs.StringVar(&g.sums, "checksum-file", "", "`file` or URL with the checksums of the results, such as SHA256SUMS")
-	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has something newer")
+	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has another version")
 	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "go on from the file that another program has left at the destination")
 	fs.StringVar(&g.partial, "continue-from", "", "`file` with the first bytes, which another program has left")
 	g.spec.add(cmd)

@@ -127,3 +127,12 @@ func ErrorText(e *pb.Error) string {
 	}
 	return terminal.Printable(e.GetMessage() + " [" + e.GetCode() + "]")
 }
+
+// WarningText returns warnings as one line, "" for none.
+func WarningText(warnings []*pb.Error) string {
+	texts := make([]string, len(warnings))
+	for i, w := range warnings {
+		texts[i] = ErrorText(w)
+	}
+	return strings.Join(texts, "; ")
+}

@@ -1,6 +1,7 @@
 package sets
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -89,7 +90,7 @@ func warmDetails(a *cli.App, w io.Writer, s *pb.WarmSet) {
 		if item.GetDestination() != "" {
 			size = terminal.Bytes(item.GetSize())
 		}
-		tb.Add(outcome, size, item.GetUrl(), terminal.OrDash(item.GetDestination()), progress.ErrorText(item.GetError()))
+		tb.Add(outcome, size, item.GetUrl(), terminal.OrDash(item.GetDestination()), cmp.Or(progress.ErrorText(item.GetError()), progress.WarningText(item.GetWarnings())))
 	}
 	tb.Print(w)
 }

@@ -103,7 +103,7 @@ type acquirer struct {
 	// derivedID: the id was derived from source and destination, so that another one may be tried;
 	// otherwise the user chose it.
 	derivedID bool
-	// onlyNewer: an existing file is replaced only by something newer.
+	// onlyNewer: an existing file is kept if it is current, even without a record of its download.
 	onlyNewer bool
 	// continueFile: an existing file at the destination is continued.
 	continueFile bool
@@ -152,6 +152,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return acquired{}, err
 		}
 		found, over, err := q.runStep(ctx, got, same)
+		if err == nil && found.done && q.onlyNewer {
+			found, over, err = q.findResult(ctx, got, want)
+		}
 		if err != nil || !over {
 			return found, err
 		}

@@ -187,6 +187,7 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		if o.last != nil {
 			list.Transfers = append(list.Transfers, o.last)
 			sum.Update(o.last)
+			j.printWarnings(address.Printable(o.last.GetDestination().GetUrl()), o.last)
 		}
 		if o.failure() != nil {
 			failed = append(failed, o)

@@ -27,17 +27,15 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil {
 		return acquired{}, err
 	}
-	if last != nil {
-		found, over, err := q.continueLast(ctx, last, want)
-		if err != nil || !over {
-			return found, err
-		}
+	found, over, err := q.useExisting(ctx, last, want)
+	if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
+		_, err = q.s.AddTransfers(ctx, group, found.t.GetId())
 	}
-	if found, err := q.checkForNewer(ctx, last, want); err != nil || found.done {
+	if err != nil || !over {
 		return found, err
 	}
 	q.continueExistingFile(ctx, want)
-	found, err := q.create(ctx, last, want)
+	found, err = q.create(ctx, last, want)
 	if err != nil || !found.done {
 		return found, err
 	}
@@ -90,19 +88,28 @@ func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownl
 	return found, nil
 }
 
-// continueLast decides what is left to do after an earlier download to the same destination, and
-// does it. Over reports that the earlier download is of no more use.
-func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
-	switch last.GetStatus() {
-	case pb.Transfer_CANCELED:
+// useExisting decides what is left to do after the last download to the destination, which may be
+// nil, and does it. Over reports that a new transfer is needed.
+func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+	switch status := last.GetStatus(); {
+	case status == pb.Transfer_COMPLETED:
+		return q.revalidate(ctx, last, want)
+	case last == nil && q.onlyNewer, status == pb.Transfer_CANCELED && overwrites(want):
+		return q.findResult(ctx, last, want)
+	case last == nil, status == pb.Transfer_CANCELED:
 		return acquired{}, true, nil
-	case pb.Transfer_COMPLETED:
-		found, over, err = q.revalidate(ctx, last, want)
-		if group := want.GetCompletionGroup(); err == nil && found.done && group != "" {
-			_, err = q.s.AddTransfers(ctx, group, last.GetId())
+	case status == pb.Transfer_FAILED && overwrites(want) && last.GetProgress().GetBytesDone() == 0:
+		// The result of an earlier download may still be current.
+		if found, over, err = q.findResult(ctx, last, want); !over {
+			return found, false, err
 		}
-		return found, over, err
 	}
+	return q.continueLast(ctx, last, want)
+}
+
+// continueLast continues an unfinished download to the same destination. Over reports that it is of
+// no more use.
+func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	if want.GetContinueFrom() == nil {
 		want.ContinueFrom = last.GetContinueFrom()
 	}

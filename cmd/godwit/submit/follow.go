@@ -103,6 +103,7 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	}
 	follower.Wait()
 	if err = followErr; err == nil {
+		j.printWarnings("standard output", last)
 		err = errors.Join(client.ErrorOf(last), s.Delete(ctx, last.GetId()))
 	}
 	if err != nil {

@@ -1,15 +1,17 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"strings"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
 	"godwit/cmd/godwit/address"
@@ -25,59 +27,47 @@ import (
 	"godwit/transfer/request"
 )
 
-// Existing results may be outdated: the server is asked with If-None-Match and If-Modified-Since
-// whether the source has changed.
-
-// clockSlack is how much later than the end of its transfer a file may have been modified, because
-// file systems and clocks round.
-const clockSlack = 2 * time.Second
-
 // revalidate decides what is left to do after a completed download to the same destination.
 func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+	if overwrites(want) {
+		return q.findResult(ctx, last, want)
+	}
 	inPlace, err := resultInPlace(q.s, ctx, last)
 	if err != nil || !inPlace {
 		return acquired{}, true, err
 	}
-	overwrite := want.GetIfExists() == pb.ExistsPolicy_OVERWRITE
-	if right, err := matchesChecksum(ctx, q.s, last, want); err != nil || !right && overwrite {
-		return acquired{}, true, err
-	} else if !right {
-		return acquired{}, false, wrongChecksum(want)
+	if right, err := matchesChecksum(ctx, q.s, last, want); err != nil || !right {
+		return acquired{}, false, cmp.Or(err, wrongChecksum(want))
 	}
 	// The id follows from both ends.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
-	if sameURL && !overwrite && !locator.InStore(want.GetSource().GetUrl()) {
+	if sameURL && !locator.InStore(want.GetSource().GetUrl()) {
 		return acquired{t: last, done: true}, false, nil
 	}
-	if !sameRemoteName(last, want) || modifiedSince(q.s, last) {
-		return acquired{}, true, nil
+	found, over, err = q.findResult(ctx, last, want)
+	found.unchanged = found.unchanged && !sameURL
+	return found, over, err
+}
+
+func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
+
+// findResult asks the node whether the destination holds what the source has now. Last is the last
+// transfer to the destination, or nil. Over reports that the content must be downloaded.
+func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
+	next := proto.CloneOf(want) // an adopted file is recorded under the next id of the series
+	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
+		next.Id = fmt.Sprintf("%s-%d", want.GetId(), n+1)
 	}
-	etag, modified := validators(last)
-	if etag == "" && modified == "" {
-		return acquired{}, true, nil
-	}
-	answer, err := q.s.InspectSource(ctx, want, &pb.InspectSourceRequest{Etag: etag, LastModified: modified})
-	if err != nil || !answer.GetUnchanged() {
+	var t *pb.Transfer
+	if q.onlyNewer && q.s.Embedded() {
+		// A source that is down for a moment must not cost a download.
+		if t, err = q.findResultWithRetries(ctx, next); err != nil {
+			return acquired{}, false, fmt.Errorf("ask whether the source has changed: %w", err)
+		}
+	} else if t, err = q.s.FindResult(ctx, next, q.onlyNewer); err != nil {
 		return acquired{}, true, ctx.Err() // the transfer will report the error
 	}
-	return acquired{t: last, done: true, unchanged: !sameURL || overwrite}, false, nil
-}
-
-func sameRemoteName(a, b *pb.Transfer) bool {
-	return locator.RemoteName(a.GetSource().GetUrl()) == locator.RemoteName(b.GetSource().GetUrl())
-}
-
-// validators returns the ETag and Last-Modified headers of the last response.
-func validators(t *pb.Transfer) (etag, modified string) {
-	for _, h := range t.GetResponse().GetHeaders() {
-		switch http.CanonicalHeaderKey(h.GetName()) {
-		case "Etag":
-			etag = h.GetValue()
-		case "Last-Modified":
-			modified = h.GetValue()
-		}
-	}
-	return etag, modified
+	return acquired{t: t, done: t != nil, unchanged: t != nil}, t == nil, nil
 }
 
 // localFile returns the path of the destination if the embedded node writes it, or "".
@@ -87,12 +77,6 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 		return ""
 	}
 	return path
-}
-
-// modifiedSince reports whether the result was modified after its transfer had ended.
-func modifiedSince(s *session.Session, t *pb.Transfer) bool {
-	info, err := os.Stat(localFile(s, t))
-	return err == nil && info.ModTime().After(t.GetFinishTime().AsTime().Add(clockSlack))
 }
 
 func wrongChecksum(want *pb.Transfer) error {
@@ -172,17 +156,17 @@ func keptWhatExisted(t *pb.Transfer) bool {
 	return t.GetSkipped() && t.GetIfExists() == pb.ExistsPolicy_SKIP
 }
 
-// inspectPatiently asks a server about its source, and asks again as often as a download would.
-func (q *acquirer) inspectPatiently(ctx context.Context, want *pb.Transfer, what *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
+// findResultWithRetries retries after errors as often as a download would.
+func (q *acquirer) findResultWithRetries(ctx context.Context, want *pb.Transfer) (*pb.Transfer, error) {
 	tries := int32(request.DefaultRetries)
 	if want.Retries != nil {
 		tries = want.GetRetries()
 	}
 	for failures := int32(1); ; failures++ {
-		answer, err := q.s.InspectSource(ctx, want, what)
+		found, err := q.s.FindResult(ctx, want, q.onlyNewer)
 		refusal := (*client.Error)(nil)
 		if err == nil || failures > tries || !errors.As(err, &refusal) || !errcode.Code(refusal.Code).Retryable() {
-			return answer, err
+			return found, err
 		}
 		pause := transfer.Backoff(int(failures), rand.Float64())
 		why := terminal.Printable(refusal.Message) + " [" + refusal.Code + "]"
@@ -193,44 +177,4 @@ func (q *acquirer) inspectPatiently(ctx context.Context, want *pb.Transfer, what
 			return nil, withReason(context.Cause(ctx), want, why)
 		}
 	}
-}
-
-// checkForNewer handles --if-newer for a file that is no result of the same content: the server is
-// asked whether the source is newer than the file.
-func (q *acquirer) checkForNewer(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
-	path := localFile(q.s, want)
-	if !q.onlyNewer || path == "" {
-		return acquired{}, nil
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return acquired{}, nil // there is no file to compare with
-	}
-	modified := info.ModTime().UTC()
-	if remote, known := q.remoteTime(info, last, want); known {
-		modified = remote
-	}
-	answer, err := q.inspectPatiently(ctx, want, &pb.InspectSourceRequest{LastModified: modified.Format(http.TimeFormat)})
-	if err != nil {
-		return acquired{}, fmt.Errorf("ask whether there is something newer: %w", err)
-	}
-	theirs, err := http.ParseTime(answer.GetLastModified())
-	if !answer.GetUnchanged() && (err != nil || theirs.After(modified)) {
-		return acquired{}, nil
-	}
-	want.Status, want.Skipped = pb.Transfer_COMPLETED, true
-	want.Progress = &pb.Progress{BytesDone: info.Size()}
-	return acquired{t: want, done: true, unchanged: true}, nil
-}
-
-// remoteTime returns the time that a file had on the server when the last transfer downloaded it. The
-// time of the file itself is that of the download, and a newer version may be older than that.
-func (q *acquirer) remoteTime(info os.FileInfo, last, want *pb.Transfer) (time.Time, bool) {
-	if last.GetStatus() != pb.Transfer_COMPLETED || info.Size() != last.GetProgress().GetBytesDone() ||
-		!sameRemoteName(last, want) || modifiedSince(q.s, last) {
-		return time.Time{}, false
-	}
-	_, modified := validators(last)
-	remote, err := http.ParseTime(modified)
-	return remote, err == nil
 }

@@ -29,7 +29,7 @@ type Job struct {
 	// CustomID: the user chose the id. FromStdin: the source is standard input, so that the same
 	// command cannot continue the transfer.
 	CustomID, FromStdin bool
-	// OnlyNewer: an existing file is replaced only by something newer.
+	// OnlyNewer: an existing file is kept if it is current, even without a record of its download.
 	OnlyNewer bool
 	// ContinueFile: an existing file at the destination, left by another program, is continued.
 	ContinueFile bool
@@ -107,12 +107,24 @@ func (j *Job) alreadyDone(found acquired) error {
 	if j.detach || j.noStart {
 		return j.printID(t)
 	}
+	j.printWarnings(progress.Name(t), t)
 	return j.App.Print(t, func(w io.Writer) {
 		if !j.Quiet.Quiet {
 			fmt.Fprintf(w, "%s  %s\n", progress.ShortSummary(t), why)
 			j.printAnswerHint(w, t)
 		}
 	})
+}
+
+// printWarnings prints the warnings of a completed transfer, even with --quiet. Other formats than
+// the table have them in the result.
+func (j *Job) printWarnings(name string, t *pb.Transfer) {
+	if j.App.Format != cli.Table || t.GetStatus() != pb.Transfer_COMPLETED {
+		return
+	}
+	for _, w := range t.GetWarnings() {
+		fmt.Fprintf(j.App.Stderr, "warning: %s: %s\n", name, progress.ErrorText(w))
+	}
 }
 
 // printAnswerHint prints how to read the response to an upload.
@@ -145,6 +157,7 @@ func (j *Job) finish(t *pb.Transfer, elapsed time.Duration, fetched int64) error
 		}
 		return j.advise(t, err)
 	}
+	j.printWarnings(progress.Name(t), t)
 	return j.App.Print(t, func(w io.Writer) {
 		if !j.Quiet.Quiet {
 			fmt.Fprintln(w, progress.Summary(t, elapsed, fetched))

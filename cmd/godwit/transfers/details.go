@@ -16,6 +16,7 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 	terminal.Properties(w, [][2]string{
 		{"id", t.GetId()},
 		{"status", progress.StatusLine(t, now)},
+		{"warning", progress.WarningText(t.GetWarnings())},
 		{"direction", progress.Direction(t)},
 		{"source", sourceText(t)},
 		{"destination", t.GetDestination().GetUrl()},

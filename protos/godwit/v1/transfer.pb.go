@@ -4402,6 +4402,107 @@ func (x *InspectSourceResponse) GetContent() []byte {
 	return nil
 }
 
+type FindResultRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The download, as for CreateTransfer.
+	Transfer *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// Also accepts a destination for which no download is recorded, if it has the size of
+	// the source and is not older. It is recorded as a skipped transfer with the given id.
+	Adopt         bool `protobuf:"varint,2,opt,name=adopt,proto3" json:"adopt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindResultRequest) Reset() {
+	*x = FindResultRequest{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindResultRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindResultRequest) ProtoMessage() {}
+
+func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindResultRequest.ProtoReflect.Descriptor instead.
+func (*FindResultRequest) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *FindResultRequest) GetTransfer() *Transfer {
+	if x != nil {
+		return x.Transfer
+	}
+	return nil
+}
+
+func (x *FindResultRequest) GetAdopt() bool {
+	if x != nil {
+		return x.Adopt
+	}
+	return false
+}
+
+type FindResultResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The completed transfer whose result is current; absent if the content must be
+	// downloaded.
+	Transfer      *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindResultResponse) Reset() {
+	*x = FindResultResponse{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindResultResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindResultResponse) ProtoMessage() {}
+
+func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindResultResponse.ProtoReflect.Descriptor instead.
+func (*FindResultResponse) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *FindResultResponse) GetTransfer() *Transfer {
+	if x != nil {
+		return x.Transfer
+	}
+	return nil
+}
+
 type ExplainTransferRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4411,7 +4512,7 @@ type ExplainTransferRequest struct {
 
 func (x *ExplainTransferRequest) Reset() {
 	*x = ExplainTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4524,7 @@ func (x *ExplainTransferRequest) String() string {
 func (*ExplainTransferRequest) ProtoMessage() {}
 
 func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4537,7 @@ func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExplainTransferRequest) GetId() string {
@@ -4457,7 +4558,7 @@ type ExplainTransferResponse struct {
 
 func (x *ExplainTransferResponse) Reset() {
 	*x = ExplainTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4570,7 @@ func (x *ExplainTransferResponse) String() string {
 func (*ExplainTransferResponse) ProtoMessage() {}
 
 func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4583,7 @@ func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferResponse.ProtoReflect.Descriptor instead.
 func (*ExplainTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExplainTransferResponse) GetTransfer() *Transfer {
@@ -4929,12 +5030,17 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rlast_modified\x18\x05 \x01(\tR\flastModified\x12\x1c\n" +
 	"\tunchanged\x18\x06 \x01(\bR\tunchanged\x12\x18\n" +
 	"\acontent\x18\a \x01(\fR\acontentB\a\n" +
-	"\x05_size\"(\n" +
+	"\x05_size\"Z\n" +
+	"\x11FindResultRequest\x12/\n" +
+	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x14\n" +
+	"\x05adopt\x18\x02 \x01(\bR\x05adopt\"E\n" +
+	"\x12FindResultResponse\x12/\n" +
+	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\"(\n" +
 	"\x16ExplainTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"d\n" +
 	"\x17ExplainTransferResponse\x12/\n" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12\x18\n" +
-	"\areasons\x18\x02 \x03(\tR\areasons2\xe5\f\n" +
+	"\areasons\x18\x02 \x03(\tR\areasons2\xb2\r\n" +
 	"\x0fTransferService\x12I\n" +
 	"\x0eCreateTransfer\x12 .godwit.v1.CreateTransferRequest\x1a\x13.godwit.v1.Transfer\"\x00\x12Z\n" +
 	"\x0fCreateTransfers\x12!.godwit.v1.CreateTransfersRequest\x1a\".godwit.v1.CreateTransfersResponse\"\x00\x12F\n" +
@@ -4955,7 +5061,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vSpoolSource\x12\x1d.godwit.v1.SpoolSourceRequest\x1a\x1e.godwit.v1.SpoolSourceResponse\"\x00(\x01\x12S\n" +
 	"\fReadTransfer\x12\x1e.godwit.v1.ReadTransferRequest\x1a\x1f.godwit.v1.ReadTransferResponse\"\x000\x01\x12N\n" +
 	"\vLinkContent\x12\x1d.godwit.v1.LinkContentRequest\x1a\x1e.godwit.v1.LinkContentResponse\"\x00\x12T\n" +
-	"\rInspectSource\x12\x1f.godwit.v1.InspectSourceRequest\x1a .godwit.v1.InspectSourceResponse\"\x00\x12]\n" +
+	"\rInspectSource\x12\x1f.godwit.v1.InspectSourceRequest\x1a .godwit.v1.InspectSourceResponse\"\x00\x12K\n" +
+	"\n" +
+	"FindResult\x12\x1c.godwit.v1.FindResultRequest\x1a\x1d.godwit.v1.FindResultResponse\"\x00\x12]\n" +
 	"\x0fExplainTransfer\x12!.godwit.v1.ExplainTransferRequest\x1a\".godwit.v1.ExplainTransferResponse\"\x03\x90\x02\x01B\"Z godwit/protos/godwit/v1;godwitv1b\x06proto3"
 
 var (
@@ -4971,7 +5079,7 @@ func file_godwit_v1_transfer_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_godwit_v1_transfer_proto_goTypes = []any{
 	(Transfer_Direction)(0),            // 0: godwit.v1.Transfer.Direction
 	(Transfer_Status)(0),               // 1: godwit.v1.Transfer.Status
@@ -5031,140 +5139,146 @@ var file_godwit_v1_transfer_proto_goTypes = []any{
 	(*LinkContentResponse)(nil),        // 55: godwit.v1.LinkContentResponse
 	(*InspectSourceRequest)(nil),       // 56: godwit.v1.InspectSourceRequest
 	(*InspectSourceResponse)(nil),      // 57: godwit.v1.InspectSourceResponse
-	(*ExplainTransferRequest)(nil),     // 58: godwit.v1.ExplainTransferRequest
-	(*ExplainTransferResponse)(nil),    // 59: godwit.v1.ExplainTransferResponse
-	nil,                                // 60: godwit.v1.Transfer.LabelsEntry
-	nil,                                // 61: godwit.v1.ListTransfersRequest.LabelsEntry
-	nil,                                // 62: godwit.v1.Summary.TransfersEntry
-	nil,                                // 63: godwit.v1.Summary.AttentionCodesEntry
-	nil,                                // 64: godwit.v1.BulkTransfersResponse.RefusedEntry
-	(*timestamppb.Timestamp)(nil),      // 65: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 66: google.protobuf.Duration
+	(*FindResultRequest)(nil),          // 58: godwit.v1.FindResultRequest
+	(*FindResultResponse)(nil),         // 59: godwit.v1.FindResultResponse
+	(*ExplainTransferRequest)(nil),     // 60: godwit.v1.ExplainTransferRequest
+	(*ExplainTransferResponse)(nil),    // 61: godwit.v1.ExplainTransferResponse
+	nil,                                // 62: godwit.v1.Transfer.LabelsEntry
+	nil,                                // 63: godwit.v1.ListTransfersRequest.LabelsEntry
+	nil,                                // 64: godwit.v1.Summary.TransfersEntry
+	nil,                                // 65: godwit.v1.Summary.AttentionCodesEntry
+	nil,                                // 66: godwit.v1.BulkTransfersResponse.RefusedEntry
+	(*timestamppb.Timestamp)(nil),      // 67: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 68: google.protobuf.Duration
 }
 var file_godwit_v1_transfer_proto_depIdxs = []int32{
-	0,  // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
-	1,  // 1: godwit.v1.Transfer.status:type_name -> godwit.v1.Transfer.Status
-	2,  // 2: godwit.v1.Transfer.pause_reasons:type_name -> godwit.v1.Transfer.PauseReason
-	20, // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
-	20, // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
-	20, // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
-	21, // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
-	22, // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
-	24, // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
-	4,  // 9: godwit.v1.Transfer.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,  // 10: godwit.v1.Transfer.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	25, // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
-	26, // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
-	27, // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
-	60, // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
-	65, // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
-	65, // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
-	6,  // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	65, // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	65, // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
-	14, // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	65, // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
-	15, // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	66, // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	65, // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	20, // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
-	16, // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
-	10, // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
-	9,  // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
-	20, // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
-	21, // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	65, // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	26, // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	66, // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
-	11, // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
-	13, // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	65, // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	65, // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
-	12, // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	21, // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
-	20, // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	65, // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	65, // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	26, // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	21, // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
-	3,  // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	66, // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	66, // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23, // 48: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	21, // 49: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	8,  // 50: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,  // 51: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	31, // 52: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,  // 53: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	26, // 54: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,  // 55: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	61, // 56: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,  // 57: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	8,  // 58: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	62, // 59: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	63, // 60: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	21, // 61: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,  // 62: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,  // 63: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	21, // 64: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,  // 65: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	65, // 66: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,  // 67: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	33, // 68: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	64, // 69: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,  // 70: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	23, // 71: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	66, // 72: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	65, // 73: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,  // 74: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	25, // 75: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,  // 76: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	26, // 77: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	28, // 78: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	29, // 79: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	32, // 80: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	33, // 81: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	35, // 82: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	37, // 83: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	38, // 84: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	39, // 85: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	40, // 86: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	41, // 87: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	42, // 88: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	43, // 89: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	46, // 90: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	44, // 91: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	48, // 92: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	50, // 93: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	52, // 94: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	54, // 95: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	56, // 96: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	58, // 97: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,  // 98: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	30, // 99: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,  // 100: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	34, // 101: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	36, // 102: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,  // 103: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,  // 104: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,  // 105: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,  // 106: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,  // 107: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,  // 108: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,  // 109: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	47, // 110: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	45, // 111: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	49, // 112: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	51, // 113: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	53, // 114: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	55, // 115: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	57, // 116: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	59, // 117: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	98, // [98:118] is the sub-list for method output_type
-	78, // [78:98] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	0,   // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
+	1,   // 1: godwit.v1.Transfer.status:type_name -> godwit.v1.Transfer.Status
+	2,   // 2: godwit.v1.Transfer.pause_reasons:type_name -> godwit.v1.Transfer.PauseReason
+	20,  // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
+	20,  // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
+	20,  // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
+	21,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
+	22,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
+	24,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
+	4,   // 9: godwit.v1.Transfer.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 10: godwit.v1.Transfer.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	25,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
+	26,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
+	27,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
+	62,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
+	67,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
+	67,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
+	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	67,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	67,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	14,  // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
+	67,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	15,  // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
+	68,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	67,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	20,  // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
+	16,  // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
+	10,  // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
+	9,   // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
+	20,  // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
+	21,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
+	67,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	26,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	68,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	11,  // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
+	13,  // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
+	67,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	67,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	12,  // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
+	21,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	20,  // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
+	67,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	67,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	26,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	21,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	3,   // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
+	68,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	68,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	23,  // 48: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	21,  // 49: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	8,   // 50: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 51: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	31,  // 52: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 53: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	26,  // 54: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 55: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	63,  // 56: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 57: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	8,   // 58: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	64,  // 59: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	65,  // 60: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	21,  // 61: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 62: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 63: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	21,  // 64: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 65: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	67,  // 66: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 67: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	33,  // 68: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	66,  // 69: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 70: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	23,  // 71: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	68,  // 72: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	67,  // 73: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 74: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	25,  // 75: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 76: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 77: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 78: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	26,  // 79: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	28,  // 80: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	29,  // 81: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	32,  // 82: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	33,  // 83: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	35,  // 84: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	37,  // 85: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	38,  // 86: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	39,  // 87: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	40,  // 88: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	41,  // 89: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	42,  // 90: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	43,  // 91: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	46,  // 92: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	44,  // 93: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	48,  // 94: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	50,  // 95: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	52,  // 96: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	54,  // 97: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	56,  // 98: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	58,  // 99: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	60,  // 100: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 101: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	30,  // 102: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 103: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	34,  // 104: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	36,  // 105: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 106: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 107: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 108: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 109: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 110: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 111: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 112: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	47,  // 113: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	45,  // 114: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	49,  // 115: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	51,  // 116: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	53,  // 117: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	55,  // 118: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	57,  // 119: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	59,  // 120: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	61,  // 121: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	101, // [101:122] is the sub-list for method output_type
+	80,  // [80:101] is the sub-list for method input_type
+	80,  // [80:80] is the sub-list for extension type_name
+	80,  // [80:80] is the sub-list for extension extendee
+	0,   // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5186,7 +5300,7 @@ func file_godwit_v1_transfer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_transfer_proto_rawDesc), len(file_godwit_v1_transfer_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   57,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

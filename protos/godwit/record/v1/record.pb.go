@@ -4286,8 +4286,10 @@ type WarmVersion struct {
 	Encoding string                 `protobuf:"bytes,9,opt,name=encoding,proto3" json:"encoding,omitempty"`
 	Resource string                 `protobuf:"bytes,10,opt,name=resource,proto3" json:"resource,omitempty"`
 	// The CRC-64/NVME of the content; absent when unknown.
-	Crc64         *uint64 `protobuf:"fixed64,11,opt,name=crc64,proto3,oneof" json:"crc64,omitempty"`
-	Warning       *Error  `protobuf:"bytes,12,opt,name=warning,proto3" json:"warning,omitempty"`
+	Crc64   *uint64 `protobuf:"fixed64,11,opt,name=crc64,proto3,oneof" json:"crc64,omitempty"`
+	Warning *Error  `protobuf:"bytes,12,opt,name=warning,proto3" json:"warning,omitempty"`
+	// Identifies the URL in the list, apart from a signature.
+	Requested     string `protobuf:"bytes,13,opt,name=requested,proto3" json:"requested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4404,6 +4406,13 @@ func (x *WarmVersion) GetWarning() *Error {
 		return x.Warning
 	}
 	return nil
+}
+
+func (x *WarmVersion) GetRequested() string {
+	if x != nil {
+		return x.Requested
+	}
+	return ""
 }
 
 var File_godwit_record_v1_record_proto protoreflect.FileDescriptor
@@ -4868,7 +4877,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1a\n" +
 	"\btransfer\x18\x05 \x01(\tR\btransfer\x129\n" +
 	"\bversions\x18\x06 \x03(\v2\x1d.godwit.record.v1.WarmVersionR\bversions\x12\x1a\n" +
-	"\bchecksum\x18\a \x01(\tR\bchecksum\"\xa0\x03\n" +
+	"\bchecksum\x18\a \x01(\tR\bchecksum\"\xbe\x03\n" +
 	"\vWarmVersion\x12 \n" +
 	"\vdestination\x18\x01 \x01(\tR\vdestination\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12#\n" +
@@ -4882,7 +4891,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bresource\x18\n" +
 	" \x01(\tR\bresource\x12\x19\n" +
 	"\x05crc64\x18\v \x01(\x06H\x00R\x05crc64\x88\x01\x01\x121\n" +
-	"\awarning\x18\f \x01(\v2\x17.godwit.record.v1.ErrorR\awarningB\b\n" +
+	"\awarning\x18\f \x01(\v2\x17.godwit.record.v1.ErrorR\awarning\x12\x1c\n" +
+	"\trequested\x18\r \x01(\tR\trequestedB\b\n" +
 	"\x06_crc64B)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (

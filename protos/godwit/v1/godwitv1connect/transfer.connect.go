@@ -92,6 +92,9 @@ const (
 	// TransferServiceInspectSourceProcedure is the fully-qualified name of the TransferService's
 	// InspectSource RPC.
 	TransferServiceInspectSourceProcedure = "/godwit.v1.TransferService/InspectSource"
+	// TransferServiceFindResultProcedure is the fully-qualified name of the TransferService's
+	// FindResult RPC.
+	TransferServiceFindResultProcedure = "/godwit.v1.TransferService/FindResult"
 	// TransferServiceExplainTransferProcedure is the fully-qualified name of the TransferService's
 	// ExplainTransfer RPC.
 	TransferServiceExplainTransferProcedure = "/godwit.v1.TransferService/ExplainTransfer"
@@ -140,6 +143,9 @@ type TransferServiceClient interface {
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
 	// Asks the source of a download for what it is, and makes no transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
+	// Tells whether the destination of a download already holds what its source has now,
+	// so that nothing needs to be downloaded.
+	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
 	// Says in words why a transfer does not run, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
 }
@@ -272,6 +278,12 @@ func NewTransferServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(transferServiceMethods.ByName("InspectSource")),
 			connect.WithClientOptions(opts...),
 		),
+		findResult: connect.NewClient[v1.FindResultRequest, v1.FindResultResponse](
+			httpClient,
+			baseURL+TransferServiceFindResultProcedure,
+			connect.WithSchema(transferServiceMethods.ByName("FindResult")),
+			connect.WithClientOptions(opts...),
+		),
 		explainTransfer: connect.NewClient[v1.ExplainTransferRequest, v1.ExplainTransferResponse](
 			httpClient,
 			baseURL+TransferServiceExplainTransferProcedure,
@@ -303,6 +315,7 @@ type transferServiceClient struct {
 	readTransfer        *connect.Client[v1.ReadTransferRequest, v1.ReadTransferResponse]
 	linkContent         *connect.Client[v1.LinkContentRequest, v1.LinkContentResponse]
 	inspectSource       *connect.Client[v1.InspectSourceRequest, v1.InspectSourceResponse]
+	findResult          *connect.Client[v1.FindResultRequest, v1.FindResultResponse]
 	explainTransfer     *connect.Client[v1.ExplainTransferRequest, v1.ExplainTransferResponse]
 }
 
@@ -401,6 +414,11 @@ func (c *transferServiceClient) InspectSource(ctx context.Context, req *connect.
 	return c.inspectSource.CallUnary(ctx, req)
 }
 
+// FindResult calls godwit.v1.TransferService.FindResult.
+func (c *transferServiceClient) FindResult(ctx context.Context, req *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error) {
+	return c.findResult.CallUnary(ctx, req)
+}
+
 // ExplainTransfer calls godwit.v1.TransferService.ExplainTransfer.
 func (c *transferServiceClient) ExplainTransfer(ctx context.Context, req *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error) {
 	return c.explainTransfer.CallUnary(ctx, req)
@@ -449,6 +467,9 @@ type TransferServiceHandler interface {
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
 	// Asks the source of a download for what it is, and makes no transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
+	// Tells whether the destination of a download already holds what its source has now,
+	// so that nothing needs to be downloaded.
+	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
 	// Says in words why a transfer does not run, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
 }
@@ -577,6 +598,12 @@ func NewTransferServiceHandler(svc TransferServiceHandler, opts ...connect.Handl
 		connect.WithSchema(transferServiceMethods.ByName("InspectSource")),
 		connect.WithHandlerOptions(opts...),
 	)
+	transferServiceFindResultHandler := connect.NewUnaryHandler(
+		TransferServiceFindResultProcedure,
+		svc.FindResult,
+		connect.WithSchema(transferServiceMethods.ByName("FindResult")),
+		connect.WithHandlerOptions(opts...),
+	)
 	transferServiceExplainTransferHandler := connect.NewUnaryHandler(
 		TransferServiceExplainTransferProcedure,
 		svc.ExplainTransfer,
@@ -624,6 +651,8 @@ func NewTransferServiceHandler(svc TransferServiceHandler, opts ...connect.Handl
 			transferServiceLinkContentHandler.ServeHTTP(w, r)
 		case TransferServiceInspectSourceProcedure:
 			transferServiceInspectSourceHandler.ServeHTTP(w, r)
+		case TransferServiceFindResultProcedure:
+			transferServiceFindResultHandler.ServeHTTP(w, r)
 		case TransferServiceExplainTransferProcedure:
 			transferServiceExplainTransferHandler.ServeHTTP(w, r)
 		default:
@@ -709,6 +738,10 @@ func (UnimplementedTransferServiceHandler) LinkContent(context.Context, *connect
 
 func (UnimplementedTransferServiceHandler) InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.InspectSource is not implemented"))
+}
+
+func (UnimplementedTransferServiceHandler) FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("godwit.v1.TransferService.FindResult is not implemented"))
 }
 
 func (UnimplementedTransferServiceHandler) ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error) {

@@ -1,0 +1,188 @@
+package actors
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/actors/job"
+	"godwit/actors/places"
+	"godwit/actors/record"
+	"godwit/endpoint"
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// Comparison is the result of comparing the destination of a download with its source.
+type Comparison struct {
+	// Unchanged: the destination holds the content that the source has now.
+	Unchanged bool
+	// Source is nil if the source was not asked.
+	Source *current.Source
+
+	response remote.Response
+}
+
+// Compare gathers what [current.Compare] needs to judge the destination of a download, which is not
+// created. The declared checksums are added to the policy. A destination that cannot be read is not
+// current; the errors are those of the source.
+func (s *System) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
+	if e := s.cfg.Access.Check(&spec); e != nil {
+		return Comparison{}, e
+	}
+	there, exists := s.destination(ctx, &spec)
+	if !exists {
+		return Comparison{}, nil
+	}
+	return s.compare(ctx, &spec, there, remembered, policy)
+}
+
+func (s *System) compare(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
+	var c Comparison
+	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
+		return c, nil
+	}
+	policy.Checksums = spec.Checksums()
+	judge := func(source *current.Source) current.Verdict {
+		return current.Compare(source, there, remembered, policy)
+	}
+	if judge(nil) == current.NeedsSource {
+		var err error
+		if c, err = s.askSources(ctx, spec, func(source *current.Source) bool { return judge(source) != current.Unproven }); err != nil {
+			return Comparison{}, record.AsError(err)
+		}
+	}
+	if judge(c.Source) == current.NeedsChecksums {
+		there.Checksums = s.readChecksums(ctx, spec, there.ETag, policy.Checksums)
+	}
+	c.Unchanged = judge(c.Source) == current.Unchanged
+	return c, nil
+}
+
+// destination describes the destination of a download, if it exists or may exist.
+func (s *System) destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
+	if s.cfg.Objects[places.Scheme(spec.Destination)] == nil {
+		return there, false
+	}
+	info, err := s.Result(ctx, spec)
+	if errors.Is(err, storage.ErrNotPermitted) {
+		return current.Destination{Hidden: true}, true
+	}
+	return asDestination(info), err == nil
+}
+
+func asDestination(info storage.ObjectInfo) current.Destination {
+	there := current.Destination{Size: info.Size, Modified: info.ModTime, Changed: info.Changed, ETag: info.ETag, Token: info.Token}
+	if info.HasCRC64 {
+		there.Checksums = []content.Checksum{content.CRC64Checksum(info.CRC64)}
+	}
+	return there
+}
+
+// readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
+// declared ones. It returns nil if the destination cannot be read, or no longer has the ETag.
+func (s *System) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
+	body, info, err := s.cfg.stores().Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = body.Close() }()
+	var algorithms []string
+	for _, c := range declared {
+		algorithms = append(algorithms, c.Algorithm)
+	}
+	crc, digester := crc64nvme.New(), content.NewDigester(algorithms...)
+	for both := io.MultiWriter(crc, digester); err == nil && info.ETag == etag && ctx.Err() == nil; {
+		_, err = io.CopyN(both, body, storage.StreamBuffer)
+	}
+	if !errors.Is(err, io.EOF) {
+		return nil
+	}
+	sums := []content.Checksum{content.CRC64Checksum(crc.Sum64())}
+	sha256, other := digester.Sums()
+	for _, algorithm := range algorithms {
+		if algorithm == "sha256" {
+			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: sha256})
+		} else {
+			sums = append(sums, content.Checksum{Algorithm: algorithm, Digits: other})
+		}
+	}
+	return sums
+}
+
+// askSources describes the first of the source and its mirrors that responds. The error is that of
+// the source.
+func (s *System) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
+	var first error
+	for _, url := range slices.Concat([]string{spec.Source}, spec.Mirrors) {
+		c, err := s.askSource(ctx, spec, url, suffices)
+		if err == nil {
+			return c, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return Comparison{}, first
+}
+
+// askSource describes a source without fetching its content. It tries HEAD first, because some links
+// are valid for only one GET, and asks for the first byte if the response does not suffice.
+//
+// No request is conditional: a server answers If-Modified-Since with 304 for an older version too,
+// and a 304 tells neither size nor URL.
+func (s *System) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
+	req := job.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
+	if spec.Method != "" && spec.Method != http.MethodGet {
+		return s.describeSource(ctx, spec, req)
+	}
+	head := req
+	head.Method = http.MethodHead
+	c, err := s.describeSource(ctx, spec, head)
+	if locator.InStore(url) || locator.OnFileServer(url) || err == nil && tellsSize(c.Source) && suffices(c.Source) {
+		return c, err
+	}
+	firstByte := req
+	firstByte.Length = 1
+	c, err = s.describeSource(ctx, spec, firstByte)
+	if e := (*errcode.Error)(nil); errors.As(err, &e) && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
+		req.Whole = true // the server may refuse ranges
+		return s.describeSource(ctx, spec, req)
+	}
+	return c, err
+}
+
+// tellsSize reports whether a response to HEAD has the size, or an entity tag in its place. Some
+// servers report the size of the response, 0.
+func tellsSize(source *current.Source) bool {
+	return source.Size > 0 || source.Size < 0 && source.Validator.ETag != ""
+}
+
+// describeSource makes one request and discards its body.
+func (s *System) describeSource(ctx context.Context, spec *request.Spec, req endpoint.Request) (Comparison, error) {
+	resp, err := s.cfg.stores().Source(spec).Open(ctx, req)
+	if err != nil {
+		return Comparison{}, err
+	}
+	_ = resp.Body.Close()
+	source := &current.Source{Version: current.Version{
+		Validator: resp.Validator, Requested: endpoint.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
+	}}
+	if locator.InStore(req.URL) {
+		info, err := s.cfg.stores().Of(spec, req.URL).Stat(ctx, places.Name(req.URL))
+		if err != nil {
+			return Comparison{}, record.StoreError(err)
+		}
+		source.Changed = info.Changed
+	}
+	return Comparison{Source: source, response: resp.Shown}, nil
+}

@@ -1,0 +1,215 @@
+// Package current decides whether a destination holds the content that its source has now.
+//
+// A destination is current if the version at the source equals the version that was fetched, and
+// the destination still holds what was stored. The order of dates does not matter: a new version
+// may have an earlier date. Where nothing proves equality, the content is downloaded again.
+package current
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"godwit/transfer/content"
+)
+
+// Version identifies content at a source.
+type Version struct {
+	Validator content.Validator
+	// Requested identifies the source that the download names, apart from a signature. URL is the
+	// final URL after redirects, without query and userinfo. Both are "" if they are not known.
+	Requested, URL string
+	// Size is in bytes, or content.UnknownSize.
+	Size int64
+}
+
+// Source describes the content that a source has now.
+type Source struct {
+	Version
+	// Changed is when a file or object in a store was last changed in any way; zero for servers.
+	Changed time.Time
+}
+
+// Destination describes the file or object at a destination.
+type Destination struct {
+	// Hidden: the store does not permit reading the destination. The other fields are empty.
+	Hidden bool
+	// Size is in bytes.
+	Size int64
+	// Modified is the modification time, Changed the time of the last change of any kind.
+	Modified, Changed time.Time
+	// ETag changes whenever the content does, and may change without it. Token is the token of the
+	// transfer that published the content, "" if there is none.
+	ETag, Token string
+	// Checksums are the known digests of the content.
+	Checksums []content.Checksum
+}
+
+// Remembered describes the last download to a destination. Its Size is the number of bytes stored.
+type Remembered struct {
+	Version
+	// Stored is the ETag of the destination after the download. Records without it have only the
+	// Token and the time at which the download Finished.
+	Stored, Token string
+	Finished      time.Time
+	// Checksums are the known digests of the content.
+	Checksums []content.Checksum
+	// Adopted: the destination was not downloaded, but accepted under [Policy.Adopt].
+	Adopted bool
+}
+
+// Policy is what the caller accepts as current.
+type Policy struct {
+	// Adopt accepts a destination without a remembered download if it has the size of the source
+	// and is not older than the source.
+	Adopt bool
+	// TrustHidden assumes that a hidden destination holds the remembered download.
+	TrustHidden bool
+	// Checksums are the declared digests, which the destination must have.
+	Checksums []content.Checksum
+}
+
+// Verdict is the result of [Compare].
+type Verdict int
+
+// The verdicts.
+const (
+	// Unproven: nothing proves that the destination is current.
+	Unproven Verdict = iota
+	// Different: the destination is not current.
+	Different
+	// Unchanged: the destination is current.
+	Unchanged
+	// NeedsSource: the verdict depends on the source, which was not given.
+	NeedsSource
+	// NeedsChecksums: the verdict depends on digests of the destination that were not given: its
+	// CRC-64 and those in the algorithms of [Policy.Checksums].
+	NeedsChecksums
+)
+
+// String returns the name of the verdict.
+func (v Verdict) String() string {
+	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums"}[v]
+}
+
+// Compare reports whether the destination holds the content that the source has now. The source
+// is nil if it has not been asked, remembered is nil if no earlier download is known. Compare asks
+// for the source and for digests only when the verdict depends on them.
+func Compare(source *Source, destination Destination, remembered *Remembered, policy Policy) Verdict {
+	switch {
+	case destination.Hidden && (remembered == nil || !policy.TrustHidden):
+		return Unproven
+	case !policy.Adopt && (remembered == nil || remembered.Adopted):
+		return Unproven
+	case remembered == nil:
+		return adopt(source, destination, policy)
+	case !destination.Hidden && destination.Size != remembered.Size:
+		return Different
+	case !hasTag(remembered.Validator) && !hasDate(remembered.Validator):
+		return Unproven
+	case source == nil:
+		return NeedsSource
+	}
+	if v := compareVersions(remembered.Version, source.Version); v != Unchanged {
+		return v
+	}
+	return compareContent(destination, remembered, policy)
+}
+
+// adopt judges a destination of unknown origin by size and time.
+func adopt(source *Source, destination Destination, policy Policy) Verdict {
+	if source == nil {
+		return NeedsSource
+	}
+	changed := source.Changed
+	if changed.IsZero() {
+		changed = source.Validator.Modified()
+	}
+	if destination.Modified.Nanosecond() == 0 {
+		changed = changed.Truncate(time.Second) // S3 and some file systems keep whole seconds
+	}
+	switch {
+	case source.Size >= 0 && source.Size != destination.Size, changed.After(destination.Modified):
+		return Different
+	case source.Size < 0 || changed.IsZero():
+		return Unproven
+	}
+	return compareChecksums(policy.Checksums, destination.Checksums)
+}
+
+// compareVersions compares the version that was fetched with the version at the source.
+func compareVersions(fetched, now Version) Verdict {
+	a, b := fetched.Validator, now.Validator
+	switch {
+	case differ(fetched.Requested, now.Requested), differ(fetched.URL, now.URL):
+		return Different // tags and dates say nothing about two resources
+	case !a.Same(b), fetched.Size >= 0 && now.Size >= 0 && fetched.Size != now.Size:
+		return Different
+	case hasTag(a) && b.ETag != "", hasDate(a) && !b.Modified().IsZero():
+		return Unchanged
+	}
+	return Unproven
+}
+
+// differ reports whether two values are known and unequal.
+func differ(a, b string) bool { return a != "" && b != "" && a != b }
+
+// hasDate reports whether the date was old enough, when the content was fetched, to belong to one
+// version only.
+func hasDate(v content.Validator) bool {
+	v.ETag = ""
+	return v.Strong()
+}
+
+// tagResolution is how long after a change an entity tag that counts seconds may be given to
+// another version.
+const tagResolution = 2 * time.Second
+
+// hasTag reports whether the entity tag belongs to one version only. Weak tags (Apache) and tags
+// that consist of date and size (nginx) do not while the date is the present.
+func hasTag(v content.Validator) bool {
+	modified := v.Modified()
+	if v.ETag == "" || modified.IsZero() || v.Date.Sub(modified).Abs() >= tagResolution {
+		return v.ETag != ""
+	}
+	return !strings.HasPrefix(v.ETag, "W/") && !strings.HasPrefix(v.ETag, `"`+strconv.FormatInt(modified.Unix(), 16)+"-")
+}
+
+// compareContent reports whether the destination still holds the remembered download, and whether
+// that has the declared digests. A destination that was only touched, by chmod for example, is
+// recognized by its CRC-64.
+func compareContent(destination Destination, remembered *Remembered, policy Policy) Verdict {
+	if !destination.Hidden && !untouched(destination, remembered) {
+		i := slices.IndexFunc(remembered.Checksums, func(c content.Checksum) bool { return c.Algorithm == content.CRC64 })
+		if i < 0 {
+			return Unproven
+		}
+		if v := compareChecksums(remembered.Checksums[i:i+1], destination.Checksums); v != Unchanged {
+			return v
+		}
+	}
+	return compareChecksums(policy.Checksums, slices.Concat(destination.Checksums, remembered.Checksums))
+}
+
+// untouched reports whether nothing has happened to the destination since it was published.
+func untouched(destination Destination, remembered *Remembered) bool {
+	if remembered.Stored != "" {
+		return destination.ETag == remembered.Stored
+	}
+	return destination.Token == remembered.Token && !destination.Changed.After(remembered.Finished)
+}
+
+// compareChecksums compares each wanted digest with the first known digest in its algorithm.
+func compareChecksums(wanted, known []content.Checksum) Verdict {
+	verdict := Unchanged
+	for _, want := range wanted {
+		switch i := slices.IndexFunc(known, func(c content.Checksum) bool { return c.Algorithm == want.Algorithm }); {
+		case i < 0:
+			verdict = NeedsChecksums
+		case known[i] != want:
+			return Different
+		}
+	}
+	return verdict
+}

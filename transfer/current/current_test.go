@@ -1,0 +1,113 @@
+package current
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"godwit/transfer/content"
+)
+
+var fetchTime = time.Date(2026, 3, 1, 2, 30, 0, 0, time.UTC)
+
+// date returns the Last-Modified of content that had an age when it was fetched.
+func date(age time.Duration) string {
+	return fetchTime.Add(-age).Format("Mon, 02 Jan 2006 15:04:05 GMT")
+}
+
+// facts are the arguments of Compare.
+type facts struct {
+	source      *Source
+	destination Destination
+	remembered  *Remembered
+	policy      Policy
+}
+
+// unchangedFacts describes a file with only a date, a day after its download.
+func unchangedFacts() *facts {
+	v := Version{
+		Validator: content.Validator{LastModified: date(time.Hour), Date: fetchTime, Resource: content.NotRedirected},
+		Requested: "https://example.com/a", URL: "https://example.com/a", Size: 10,
+	}
+	f := &facts{
+		source:      &Source{Version: v},
+		destination: Destination{Size: 10, Modified: fetchTime, Changed: fetchTime, ETag: "stored", Token: "token"},
+		remembered: &Remembered{
+			Version: v, Stored: "stored", Token: "token", Finished: fetchTime, Checksums: []content.Checksum{content.CRC64Checksum(1)},
+		},
+	}
+	f.source.Validator.Date = fetchTime.Add(24 * time.Hour)
+	return f
+}
+
+// labels gives both versions the same entity tag and date.
+func (f *facts) labels(etag, modified string) {
+	f.source.Validator.ETag, f.source.Validator.LastModified = etag, modified
+	f.remembered.Validator.ETag, f.remembered.Validator.LastModified = etag, modified
+}
+
+func (f *facts) forget() { f.remembered, f.policy.Adopt = nil, true }
+
+func TestCompare(t *testing.T) {
+	md5 := func(digits string) []content.Checksum { return []content.Checksum{{Algorithm: "md5", Digits: digits}} }
+	crc := func(sum uint64) []content.Checksum { return []content.Checksum{content.CRC64Checksum(sum)} }
+	nginxTag := func(age time.Duration) string { return fmt.Sprintf(`"%x-a"`, fetchTime.Add(-age).Unix()) }
+	for _, c := range []struct {
+		name   string
+		change func(*facts)
+		want   Verdict
+	}{
+		{"same date and size", func(*facts) {}, Unchanged},
+		{"source not asked", func(f *facts) { f.source = nil }, NeedsSource},
+		{"later date", func(f *facts) { f.source.Validator.LastModified = date(0) }, Different},
+		{"earlier date", func(f *facts) { f.source.Validator.LastModified = date(2 * time.Hour) }, Different},
+		{"other size", func(f *facts) { f.source.Size = 9 }, Different},
+		{"size not reported", func(f *facts) { f.source.Size = content.UnknownSize }, Unchanged},
+		{"date no longer reported", func(f *facts) { f.source.Validator.LastModified = "" }, Unproven},
+		{"no version at all", func(f *facts) { f.labels("", ""); f.source = nil }, Unproven},
+		{"fresh date", func(f *facts) { f.labels("", date(time.Second)) }, Unproven},
+		{"date in the future", func(f *facts) { f.labels("", date(-time.Hour)) }, Unproven},
+		{"fresh date, strong tag", func(f *facts) { f.labels(`"x"`, date(0)) }, Unchanged},
+		{"fresh date, weak tag", func(f *facts) { f.labels(`W/"x"`, date(0)) }, Unproven},
+		{"fresh date, tag made of it", func(f *facts) { f.labels(nginxTag(0), date(0)) }, Unproven},
+		{"tag made of a past date", func(f *facts) { f.labels(nginxTag(5*time.Second), date(5*time.Second)) }, Unchanged},
+		{"weak tag alone", func(f *facts) { f.labels(`W/"x"`, "") }, Unchanged},
+		{"other tag", func(f *facts) { f.labels(`"x"`, date(time.Hour)); f.source.Validator.ETag = `"y"` }, Different},
+		{"same tag, other size", func(f *facts) { f.labels(`"x"`, ""); f.source.Size = 11 }, Different},
+		{"other resource", func(f *facts) { f.source.Validator.Resource = "https://example.com/a?1f" }, Different},
+		{"resource not recorded", func(f *facts) { f.remembered.Validator.Resource = "" }, Unchanged},
+		{"other final URL", func(f *facts) { f.remembered.Validator.Resource, f.source.URL = "", "https://example.com/b" }, Different},
+		{"other request", func(f *facts) { f.source.Requested += "?2e" }, Different},
+
+		{"cut", func(f *facts) { f.destination.Size, f.source = 5, nil }, Different},
+		{"touched", func(f *facts) { f.destination.ETag = "other" }, NeedsChecksums},
+		{"touched, same bytes", func(f *facts) { f.destination.ETag, f.destination.Checksums = "other", crc(1) }, Unchanged},
+		{"edited", func(f *facts) { f.destination.ETag, f.destination.Checksums = "other", crc(2) }, Different},
+		{"touched, no CRC recorded", func(f *facts) { f.destination.ETag, f.remembered.Checksums = "other", nil }, Unproven},
+		{"earlier record", func(f *facts) { f.remembered.Stored = "" }, Unchanged},
+		{"earlier record, touched", func(f *facts) { f.remembered.Stored, f.destination.Changed = "", fetchTime.Add(1) }, NeedsChecksums},
+		{"earlier record, replaced", func(f *facts) { f.remembered.Stored, f.destination.Token = "", "" }, NeedsChecksums},
+		{"hidden", func(f *facts) { f.destination = Destination{Hidden: true} }, Unproven},
+		{"hidden and trusted", func(f *facts) { f.destination, f.policy.TrustHidden = Destination{Hidden: true}, true }, Unchanged},
+
+		{"new checksum", func(f *facts) { f.policy.Checksums = md5("1") }, NeedsChecksums},
+		{"verified checksum", func(f *facts) { f.policy.Checksums, f.remembered.Checksums = md5("1"), md5("1") }, Unchanged},
+		{"other checksum", func(f *facts) { f.policy.Checksums, f.remembered.Checksums = md5("1"), md5("2") }, Different},
+
+		{"no record", func(f *facts) { f.remembered = nil }, Unproven},
+		{"adopted before", func(f *facts) { f.remembered.Adopted = true }, Unproven},
+		{"adopt", (*facts).forget, Unchanged},
+		{"adopt other size", func(f *facts) { f.forget(); f.source.Size = 11 }, Different},
+		{"adopt without size", func(f *facts) { f.forget(); f.source.Size = content.UnknownSize }, Unproven},
+		{"adopt without date", func(f *facts) { f.labels(`"x"`, ""); f.forget() }, Unproven},
+		{"adopt older file", func(f *facts) { f.labels("", date(-time.Second)); f.forget() }, Different},
+		{"adopt after rollback in a store", func(f *facts) { f.forget(); f.source.Changed = fetchTime.Add(time.Second) }, Different},
+		{"adopt wrong checksum", func(f *facts) { f.forget(); f.policy.Checksums, f.destination.Checksums = md5("1"), md5("2") }, Different},
+	} {
+		f := unchangedFacts()
+		c.change(f)
+		if got := Compare(f.source, f.destination, f.remembered, f.policy); got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,38 @@
+package transfer
+
+import (
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/parts"
+	"godwit/transfer/remote"
+)
+
+// FindResult completes a new transfer whose result exists, although no record says so. Response and
+// validator describe the source; they are empty if the source was not asked. Nobody is notified.
+func (s *State) FindResult(there current.Destination, response remote.Response, validator content.Validator) {
+	s.Phase, s.Queued, s.Finished = PhaseCompleted, time.Time{}, s.Created
+	s.Skipped, s.Announced, s.Response = true, true, response
+	s.Gen = Generation{
+		Validator: validator, Token: there.Token, Stored: there.ETag,
+		Plan: parts.Plan{Size: there.Size, PartSize: max(there.Size, 1)},
+	}
+}
+
+// Remembered describes the result of a completed download. It returns nil if the transfer has
+// kept an existing destination without asking the source.
+func (s *State) Remembered() *current.Remembered {
+	if s.Phase != PhaseCompleted || s.Skipped && (s.Gen.Stored == "" || s.Gen.Validator.Empty()) {
+		return nil
+	}
+	r := &current.Remembered{
+		Version: current.Version{Validator: s.Gen.Validator, URL: s.Response.ActualURL, Size: s.Done()},
+		Stored:  s.Gen.Stored, Token: s.Gen.Token, Finished: s.Finished, Adopted: s.Skipped,
+	}
+	if s.HasCRC64 {
+		r.Checksums = append(r.Checksums, content.CRC64Checksum(s.CRC64))
+	}
+	r.Checksums = append(r.Checksums, s.Spec.Checksums()...)
+	return r
+}

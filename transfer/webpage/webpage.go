@@ -1,0 +1,203 @@
+// Package webpage decides whether a response is a web page in place of the requested file. Servers
+// send login forms, quota notices and virus warnings with status 200.
+package webpage
+
+import (
+	"fmt"
+	"mime"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// Content is the start of a response or of a file.
+type Content struct {
+	// Type is the Content-Type, "" if there is none.
+	Type string
+	// Head has the first bytes: HeadSize of them, all of them, or enough for [Settled].
+	Head []byte
+}
+
+// Previous describes the last version of a download. The zero value says that there is none.
+type Previous struct {
+	// Exists: there is a file that the download replaces or supersedes. Unreadable: its content is
+	// not known.
+	Exists, Unreadable bool
+	// Content is the start of that file. Without a file it has only the type of the last download.
+	Content
+}
+
+// Verdict is the result of [Judge].
+type Verdict int
+
+// The verdicts.
+const (
+	// Accept: the response is no web page, or nothing suggests another kind of file.
+	Accept Verdict = iota
+	// Warn: the response is an unexpected web page, and replaces nothing.
+	Warn
+	// Refuse: the response is an unexpected web page, and would replace a good file.
+	Refuse
+	// NeedsPrevious: the verdict depends on the previous version, which was not given.
+	NeedsPrevious
+)
+
+// Applies reports whether a response of this type to a download can be an unexpected web page, so
+// that [Judge] needs its first bytes. A declared checksum is a stricter test.
+func Applies(spec *request.Spec, contentType string) bool {
+	if locator.InStore(spec.Source) || locator.OnFileServer(spec.Source) || spec.HasChecksum() {
+		return false
+	}
+	return (isHTMLType(contentType) || isGenericType(contentType)) && declaredKind(spec) != kindHTML &&
+		nameKind(spec.Destination) != kindHTML
+}
+
+// Judge decides what to do with the response to a download. Previous is nil if it has not been
+// looked up. With Warn and Refuse, the error names the cause and the way out.
+func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
+	labeled := isHTMLType(response.Type)
+	if !Applies(spec, response.Type) || !isHTML(response.Head, labeled) {
+		return Accept, nil
+	}
+	if previous == nil {
+		return NeedsPrevious, nil
+	}
+	reason := objection(spec, labeled, previous)
+	if reason == "" {
+		return Accept, nil
+	}
+	verdict, outcome := Warn, "the page was saved"
+	if previous.Exists && (previous.Unreadable || len(previous.Head) > 0) {
+		verdict, outcome = Refuse, "the existing file was kept"
+	}
+	return verdict, errcode.Errorf(errcode.WebPage, "the server sent an HTML page, but %s; %s. "+
+		"The link may have expired or need a login; if you want the page, send the header 'Accept: text/html'", reason, outcome)
+}
+
+// objection returns why the download is not expected to be a web page, or "". Labeled says that the
+// server itself calls the response HTML.
+func objection(spec *request.Spec, labeled bool, previous *Previous) string {
+	if isHTML(previous.Head, true) {
+		return "" // a page replaces a page
+	}
+	if declaredKind(spec) == kindBinary {
+		return "the request declares another media type"
+	}
+	sourceName := locator.RemoteName(spec.Source)
+	sourceIsPage := nameKind(sourceName) == kindHTML
+	for _, name := range []string{path.Base(spec.Destination), sourceName} {
+		if k := nameKind(name); k == kindBinary || k == kindText && labeled && !sourceIsPage {
+			return fmt.Sprintf("the name %q is not that of a web page", name)
+		}
+	}
+	switch {
+	case isBinary(previous.Head):
+	case sourceIsPage:
+		return ""
+	case len(previous.Head) > 0:
+	case !previous.Exists && labeled && previous.Type != "" && !isHTMLType(previous.Type):
+	default:
+		return ""
+	}
+	return "the previous version was not HTML"
+}
+
+// kind is what a name or a declared type says about the content.
+type kind int
+
+const (
+	kindUnknown kind = iota
+	kindHTML
+	// kindText is a format that may contain HTML, kindBinary a format that never starts with HTML.
+	kindText
+	kindBinary
+)
+
+// Extensions by kind. Any other extension says nothing: the last segment of the URL of a page may
+// contain a dot, as in /users/j.doe and /abs/2301.07041.
+const (
+	htmlExtensions = " html htm xhtml xht shtml "
+	textExtensions = " txt text log md rst xml sh bash ps1 bat py conf cfg ini out doc xls "
+	// Archives, packages, images of disks, tables, models, scientific data, documents and media.
+	binaryExtensions = " zip gz tgz bz2 tbz tbz2 xz txz zst lz4 lz lzma z 7z rar tar cab cpio" +
+		" deb rpm apk aab ipa jar war whl egg gem crate nupkg msi msix exe dll dmg pkg appimage snap wasm" +
+		" iso img qcow2 vmdk vdi vhd vhdx ova squashfs bin dat data dump bak sig asc gpg pem crt der p12 torrent" +
+		" csv tsv json jsonl ndjson geojson yaml yml toml sql db sqlite sqlite3 duckdb mmdb mdb dbf parquet orc avro arrow feather" +
+		" safetensors gguf ggml ckpt pt pth onnx tflite pb h5 keras npy npz pkl pickle joblib tfrecord model weights" +
+		" nc nc4 cdf hdf hdf4 hdf5 he5 grib grib2 grb grb2 fits mat rds rdata dta sav shp gpkg kmz pbf las laz mbtiles" +
+		" fasta fastq fa fq bam cram vcf bed dcm nii" +
+		" pdf epub mobi docx xlsx pptx ppt odt ods odp rtf ics ttf otf woff woff2" +
+		" jpg jpeg png gif webp avif heic tif tiff bmp ico psd" +
+		" mp3 m4a aac flac ogg opus wav mp4 m4v mkv mov avi webm wmv mpg mpeg "
+)
+
+func nameKind(name string) kind {
+	extension := " " + strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) + " "
+	switch {
+	case strings.Count(extension, " ") > 2:
+	case strings.Contains(htmlExtensions, extension):
+		return kindHTML
+	case strings.Contains(textExtensions, extension):
+		return kindText
+	case strings.Contains(binaryExtensions, extension):
+		return kindBinary
+	}
+	return kindUnknown
+}
+
+// declaredKind returns what the Accept header, or else the type of the object in S3, says. An Accept
+// header that lists HTML among other types, as that of a browser does, says nothing.
+func declaredKind(spec *request.Spec) kind {
+	for _, types := range [][]string{mediaTypes(spec.Headers, "Accept"), mediaTypes(spec.ObjectHeaders, "Content-Type")} {
+		switch {
+		case len(types) == 0:
+		case !slices.ContainsFunc(types, func(t string) bool { return !isHTMLType(t) }):
+			return kindHTML
+		case !slices.ContainsFunc(types, func(t string) bool { return isHTMLType(t) || t == "*/*" || t == "text/*" }):
+			return kindBinary
+		}
+	}
+	return kindUnknown
+}
+
+// mediaTypes returns the media types that the headers of a name list.
+func mediaTypes(headers []remote.Header, name string) []string {
+	var types []string
+	for _, h := range headers {
+		if !strings.EqualFold(h.Name, name) {
+			continue
+		}
+		for element := range strings.SplitSeq(h.Value, ",") {
+			if t, _, _ := mime.ParseMediaType(element); t != "" {
+				types = append(types, t)
+			}
+		}
+	}
+	return types
+}
+
+// mediaType returns a Content-Type without its parameters, in lower case.
+func mediaType(contentType string) string {
+	t, _, _ := strings.Cut(contentType, ";")
+	return strings.ToLower(strings.TrimSpace(t))
+}
+
+func isHTMLType(contentType string) bool {
+	return remote.IsPage(contentType) || mediaType(contentType) == "application/xhtml+xml"
+}
+
+// isGenericType reports whether a Content-Type is missing, or is a type that servers use for any
+// content.
+func isGenericType(contentType string) bool {
+	switch mediaType(contentType) {
+	case "", "*/*", "text/plain", "application/octet-stream", "binary/octet-stream", "application/binary",
+		"application/unknown", "unknown/unknown", "application/download", "application/x-download", "application/force-download":
+		return true
+	}
+	return false
+}

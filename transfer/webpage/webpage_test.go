@@ -1,0 +1,105 @@
+package webpage
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"strings"
+	"testing"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+const (
+	page    = "<!DOCTYPE html><html><title>Sign in</title></html>"
+	archive = "PK\x03\x04\x14\x00"
+	table   = "id,text\n1,<html>\n"
+)
+
+func TestJudge(t *testing.T) {
+	file := func(head string) Previous { return Previous{Exists: true, Content: Content{Head: []byte(head)}} }
+	for _, c := range []struct {
+		name string
+		// The defaults are a page with the type text/html, stored under the name of its source.
+		source, dest, contentType, body, accept, sha256 string
+		previous                                        Previous
+		want                                            Verdict
+	}{
+		{name: "first download", source: "a.zip?sig=1", want: Warn},
+		{name: "name of the destination", source: "get.php", dest: "a.CSV", want: Warn},
+		{name: "name of the source", source: "a.tar.gz", dest: "out", want: Warn},
+		{name: "declared type", source: "api", accept: "application/json", want: Warn},
+		{name: "Accept of a browser", source: "a.zip", accept: "text/html,application/xml;q=0.9,*/*;q=0.8", want: Warn},
+		{name: "XHTML", source: "a.zip", contentType: "application/xhtml+xml", body: `<?xml version="1.0"?> <html xmlns="x">`, want: Warn},
+		{name: "generic type", source: "a.zip", contentType: "application/octet-stream", body: "\xef\xbb\xbf\n<!-- x --><HTML>", want: Warn},
+		{name: "fragment", source: "a.zip", body: `<meta http-equiv="refresh">`, want: Warn},
+		{name: "UTF-16", source: "a.zip", body: "\xff\xfe<\x00h\x00t\x00m\x00l\x00>\x00", want: Warn},
+		{name: "long prolog", source: "a.zip", body: strings.Repeat("\n", HeadSize), want: Warn},
+		{name: "empty file", source: "a.zip", previous: file(""), want: Warn},
+		{name: "last record", source: "export", previous: Previous{Content: Content{Type: "text/csv"}}, want: Warn},
+
+		{name: "good file", source: "a.zip", previous: file(archive), want: Refuse},
+		{name: "good file without a name", source: "export", previous: file(table), want: Refuse},
+		{name: "archive behind the name of a page", source: "get.html", dest: "out", previous: file(archive), want: Refuse},
+		{name: "unreadable file", source: "a.zip", previous: Previous{Exists: true, Unreadable: true}, want: Refuse},
+
+		{name: "page", source: "index.html", previous: file("placeholder")},
+		{name: "page saved as text", source: "index.html", dest: "a.txt", previous: file("placeholder")},
+		{name: "saved as a page", source: "wiki/File:a.jpg", dest: "a.html"},
+		{name: "no extension", source: "about"},
+		{name: "script", source: "a.aspx"},
+		{name: "dot in the name", source: "abs/2301.07041"},
+		{name: "page replaces page", source: "a.zip", previous: file("<div>old</div>")},
+		{name: "mislabeled archive", source: "a.zip", body: archive, previous: file(archive)},
+		{name: "mislabeled table", source: "a.csv", body: table, previous: file(table)},
+		{name: "mislabeled XML", source: "a.xml", body: `<?xml version="1.0"?><table>`, previous: file(table)},
+		{name: "empty response", source: "a.csv", body: " "},
+		{name: "table in HTML", source: "a.xls", contentType: "application/vnd.ms-excel"},
+		{name: "template", source: "a.txt", contentType: "text/plain"},
+		{name: "text that starts with a tag", source: "a.dat", contentType: "text/plain", body: "<p align=center>"},
+		{name: "checksum", source: "a.zip", sha256: "1", previous: file(archive)},
+		{name: "page wanted", source: "a.zip", accept: "text/html", previous: file(archive)},
+	} {
+		spec := &request.Spec{Source: "https://example.com/" + c.source, Destination: "file:///" + cmp.Or(c.dest, c.source), SHA256: c.sha256}
+		spec.Destination, _, _ = strings.Cut(spec.Destination, "?")
+		if c.accept != "" {
+			spec.Headers = []remote.Header{{Name: "Accept", Value: c.accept}}
+		}
+		response := Content{Type: cmp.Or(c.contentType, "text/html; charset=utf-8"), Head: []byte(cmp.Or(c.body, page))}
+		got, err := Judge(spec, response, &c.previous)
+		if got != c.want || (err == nil) != (got == Accept) || err != nil && (err.Code != errcode.WebPage || !strings.Contains(err.Message, "HTML")) {
+			t.Errorf("%s: verdict %d, %v; want %d", c.name, got, err, c.want)
+		}
+	}
+}
+
+func TestInflate(t *testing.T) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	if _, err := w.Write([]byte(page)); err != nil || w.Close() != nil {
+		t.Fatal(err)
+	}
+	for _, head := range [][]byte{packed.Bytes()[:packed.Len()-4], []byte(page)} {
+		if got := Inflate(head); string(got) != page {
+			t.Errorf("Inflate(%q) = %q", head, got)
+		}
+	}
+}
+
+// Whether content is a document does not depend on how its first bytes are split into reads.
+func FuzzSettled(f *testing.F) {
+	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00b\x00o\x00d\x00y\x00>", "<!doctype\n                html>"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, head []byte) {
+		head = head[:min(len(head), 256)]
+		Inflate(head)
+		for n := range head {
+			if Settled(head[:n]) && isHTML(head[:n], false) != isHTML(head, false) {
+				t.Fatalf("%q is settled, but %q has another verdict", head[:n], head)
+			}
+		}
+	})
+}
