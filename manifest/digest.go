@@ -60,8 +60,8 @@ const (
 	shortestDigest = 30
 )
 
-// looksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
-func looksLikeDigest(value string) bool {
+// LooksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
+func LooksLikeDigest(value string) bool {
 	if algorithm, digits := cutPrefix(value); algorithm != "" {
 		// A file may be called "md5-test" or "sha256 notes".
 		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
@@ -119,7 +119,7 @@ func readDigest(algorithm, value string) (content.Checksum, error) {
 // splitDigests splits a value that has several digests, as Subresource Integrity allows.
 func splitDigests(value string) []string {
 	values := strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" ,;", r) })
-	if len(values) < 2 || slices.ContainsFunc(values, func(v string) bool { return !looksLikeDigest(v) || len(v) < 8 }) {
+	if len(values) < 2 || slices.ContainsFunc(values, func(v string) bool { return !LooksLikeDigest(v) || len(v) < 8 }) {
 		return []string{value}
 	}
 	return values
@@ -159,7 +159,7 @@ func (b *builder) addDigest(e *Entry, f field) error {
 
 // warnIfDigest warns about an unused field that looks like a digest by its name or its value.
 func (b *builder) warnIfDigest(f field) {
-	if f.role == roleDigest && !isMissing(f.value) || looksLikeDigest(f.value) {
+	if f.role == roleDigest && !isMissing(f.value) || LooksLikeDigest(f.value) {
 		b.warn("%s looks like a checksum, but is not checked; the checksum of a file belongs in that file's field \"checksum\"", f)
 	}
 }

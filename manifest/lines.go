@@ -159,7 +159,7 @@ func (p *lineParser) cells(text string) []string {
 		text = strings.TrimPrefix(text, mark)
 	}
 	// The format of sha256sum with a URL for the name, or the reverse.
-	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, IsRemote) && slices.ContainsFunc(words, looksLikeDigest) {
+	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, IsRemote) && slices.ContainsFunc(words, LooksLikeDigest) {
 		return words
 	}
 	return splitCells(text, p.separator)
@@ -178,7 +178,7 @@ func (p *lineParser) fields(cells []string) []field {
 		case isBlobName(cell):
 			f.role = roleDest
 			p.warn("%s is used as a file name; write a checksum as ALGORITHM:HEX", f)
-		case looksLikeDigest(cell):
+		case LooksLikeDigest(cell):
 			f.role = roleDigest
 		case i == 0 && (locator.InStore(cell) || p.base != nil || !slices.ContainsFunc(cells, IsRemote)):
 			f.role = roleURL

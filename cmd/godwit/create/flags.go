@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/failure"
@@ -22,6 +23,9 @@ const maxBody = 1<<20 + 1
 
 // specFlags are the flags of downloads and uploads.
 type specFlags struct {
+	// set has all flags of the command.
+	set *pflag.FlagSet
+
 	id                       string
 	method                   string
 	headers                  []string
@@ -77,6 +81,7 @@ func existsPolicy(word string) pb.ExistsPolicy_IfExists {
 
 func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs := cmd.Flags()
+	f.set = fs
 	fs.StringVar(&f.id, "id", "", "id of the transfer (default: derived from source and destination)")
 	fs.StringVarP(&f.method, "method", "X", "", method)
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
@@ -92,7 +97,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVar(&f.resolver, "resolver", "", "`URL` that is asked for another URL or headers after a --recoverable status")
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs what is asked (default: one is made)")
 	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "fail when nobody attends to a --recoverable status in this time (default 168h)")
-	fs.Var(&f.limitRate, "limit-rate", "bytes a second, such as 10M (default no limit)")
+	fs.Var(&f.limitRate, "limit-rate", "bytes a second of each transfer, such as 10M (default no limit)")
 	f.start.Add(fs)
 	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client follows it; see 'godwit transfer watch'")
 	fs.Int32Var(&f.connections, "connections", 0, "connections at most (default automatic)")
@@ -153,9 +158,6 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 		return err
 	}
 	if t.Notifications, err = option.Notifications(f.notify); err != nil {
-		return err
-	}
-	if err := declareChecksum(t, f.checksum); err != nil {
 		return err
 	}
 	return f.fillAttention(t)

@@ -30,6 +30,8 @@ type getCommand struct {
 	spec downloadFlags
 	// out is the destination, folder the one that it is relative to.
 	out, folder string
+	// folderGiven: the folder is the argument after a list, not that of --directory-prefix.
+	folderGiven bool
 	input       string
 	sums        string
 	partial     string
@@ -113,6 +115,9 @@ func (g *getCommand) run(ctx context.Context, args []string) error {
 			return err
 		}
 		if err := g.continueFrom(all); err != nil {
+			return err
+		}
+		if err := g.checkScopes(all); err != nil {
 			return err
 		}
 		transfers := make([]*pb.Transfer, len(all))

@@ -22,7 +22,6 @@ func (g *getCommand) resolveChecksum() error {
 	if text == "" {
 		return nil
 	}
-	g.spec.checksum = ""
 	sum, invalid := content.ReadChecksum(text)
 	if invalid == nil {
 		g.checksum = content.Checksums{sum}

@@ -35,7 +35,9 @@ type downloadRequest struct {
 	required, listed []content.Checksum
 	// named: the destination has a name of its own. nameless: it was made from a URL that has no name.
 	named, nameless bool
-	fromMetalink    bool
+	// absolute: the destination does not depend on --directory-prefix.
+	absolute     bool
+	fromMetalink bool
 }
 
 // readList returns the downloads of a local input file, and none if the list is on a server.
@@ -51,7 +53,7 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 		return nil, failure.Usagef("a mirror belongs to one download; write it into the input file, after a tab")
 	}
 	if len(args) == 1 {
-		g.folder = args[0]
+		g.folder, g.folderGiven = args[0], true
 	}
 	var saved []byte
 	var err error
@@ -233,6 +235,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	// If another URL leads to another destination, the name comes from the URL.
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
+	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")
 	o.nameless = !o.named && manifest.IsRemote(e.URL) && locator.Nameless(e.URL)
 	return o, err
 }

@@ -96,6 +96,7 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	}
 	all, err := g.metalinkRequests(files, o.entry)
 	for _, file := range all {
+		file.absolute = o.absolute
 		if isSource(g.input) {
 			g.dropCredentials(file, g.input)
 		}

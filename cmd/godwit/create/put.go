@@ -132,6 +132,9 @@ func (p *putCommand) run(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
+		if err := p.checkScopes(all); err != nil {
+			return err
+		}
 		return p.Target.With(ctx, p.App, func(s *session.Session) error {
 			if len(all) > 1 {
 				return p.Many(ctx, s, all)
@@ -160,6 +163,9 @@ func (p *putCommand) request(what uploadSource, url string) (t *pb.Transfer, err
 		DigestHeaders: p.spec.digestHeaders, ExpectContinue: p.spec.expect, AllowedHosts: p.spec.allowedHosts, Inplace: p.spec.inPlace,
 	}
 	if err := p.spec.fill(t); err != nil {
+		return nil, err
+	}
+	if err := declareChecksum(t, p.spec.checksum); err != nil {
 		return nil, err
 	}
 	if p.spec.presigned != "" {

@@ -15,6 +15,7 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
+	"godwit/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )
@@ -59,12 +60,16 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 		in = f
 	}
 	var all []uploadSource
-	lines := bufio.NewReader(in)
+	lines, warned := bufio.NewReader(in), false
 	for {
 		line, err := lines.ReadString('\n')
 		if line = strings.TrimRight(line, "\r\n"); strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "#") {
 			source, name, _ := strings.Cut(line, "\t")
 			all = append(all, uploadSource{source, name})
+			if !warned && slices.ContainsFunc(strings.Split(name, "\t"), manifest.LooksLikeDigest) {
+				warned = true
+				p.App.Warn("a name in the list looks like a checksum; it is used as a name, and nothing is checked")
+			}
 		}
 		switch {
 		case err == io.EOF:

@@ -1,0 +1,218 @@
+package create
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/submit"
+	"godwit/manifest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// use is a transfer together with the command that makes it.
+type use struct {
+	*pb.Transfer
+	flags *pflag.FlagSet
+	// server: the command has --server. stdout: the content goes to standard output.
+	server, stdout bool
+	// absolute: the destination does not depend on --directory-prefix.
+	absolute bool
+}
+
+// condition is something that a flag needs to have an effect.
+type condition struct {
+	holds func(use) bool
+	// otherwise completes the sentence "--flag has no effect".
+	otherwise string
+	// essential: without the effect a check or a protection is lost, so the command is refused.
+	essential bool
+}
+
+// flagScopes has the conditions of every flag of get and put. A flag without conditions always has
+// its effect, or is refused where it has none: by the command, or by request.Normalize.
+var flagScopes = map[string][]condition{
+	// The destination.
+	"out":              nil,
+	"directory-prefix": {notStdout, {func(u use) bool { return !u.absolute }, "on destinations with a folder of their own", false}},
+	"if-exists":        {notStdout, {use.canFailIfExists, "on an HTTP server, which decides itself whether it replaces a file", true}},
+	"if-newer":         {notStdout},
+	"continue":         {notStdout, withoutServer, toFile, without("id"), without("continue-from"), without("method"), without("body"), notSkipping},
+	"continue-from":    nil,
+	"remote-time":      {notStdout, toFile},
+	"s3-header":        nil,
+	"inplace":          nil,
+
+	// Lists and checksums.
+	"input-file":    nil,
+	"base":          {with("input-file")},
+	"checksum":      {notEmpty("checksum"), waitsToVerify},
+	"checksum-file": {notEmpty("checksum-file"), waitsToVerify},
+	"digest":        {notStdout},
+
+	// The connection.
+	"proxy":              {notInStore},
+	"no-proxy":           {notInStore},
+	"proxy-insecure":     {notInStore},
+	"first-byte-timeout": {notInStore},
+	"cacert":             {mayUseTLS},
+	"cert":               {mayUseTLS},
+	"insecure-tls":       {mayUseTLS},
+	"key":                {notInStore},
+	"host-key": {
+		{func(u use) bool { return u.uses(scheme("sftp")) || !u.uses(scheme("ftp", "http")) }, "on ftp:// and http:// URLs, whose servers are not verified", true},
+		{func(u use) bool { return u.uses(scheme("sftp")) }, "without an sftp:// URL", false},
+	},
+	"load-cookies": {overHTTP},
+	"user":         {notInStore},
+
+	// The request.
+	"method": nil, "header": nil, "body": nil, "mirror": nil, "connections": nil, "retries": nil, "limit-rate": nil,
+	"random-access": nil, "no-share": nil,
+	"recoverable":          {overHTTP},
+	"resolver":             {with("recoverable"), overHTTP},
+	"attention-ttl":        {with("recoverable"), overHTTP},
+	"resolver-secret-file": nil,
+
+	// Uploads.
+	"form": nil, "form-related": nil, "protocol": nil, "presigned": nil, "idempotency-key": nil, "repeat-unsafe": nil, "allow-upload-host": nil,
+	"digest-headers": {{use.mayAnnounce, "with the protocols gcs, content-range and s3-presigned, so the server would check nothing", true}},
+	"expect":         {{use.mayAnnounce, "with the protocols gcs, content-range and s3-presigned", false}},
+	"part-size":      {{use.mayHaveParts, "on an upload in one request or over SFTP", false}},
+
+	// Scheduling.
+	"id": nil, "group": nil, "completion-group": nil, "priority": nil, "cost-policy": nil, "start-at": nil, "not-before": nil, "while-attached": nil,
+	"label": nil, "notify": nil, "detach": nil, "timeout": nil,
+	"no-start": {{notStdout.holds, "with standard output as the destination, which starts the download", true}},
+
+	// The command.
+	"server": nil, "quiet": nil, "no-progress": nil,
+	"output":         {notStdout},
+	"data-dir":       {withoutServer},
+	"log-level":      {withoutServer},
+	"api-token-file": {withServer},
+	"tls-key":        {withServer},
+	"tls-cert":       nil, // networkFlags.load warns, and names --cert
+	"tls-ca":         {{func(u use) bool { return u.server || !u.flags.Changed("cacert") }, "with --cacert and without --server", false}},
+}
+
+var (
+	notStdout     = condition{holds: func(u use) bool { return !u.stdout }, otherwise: "with standard output as the destination"}
+	withServer    = condition{holds: func(u use) bool { return u.server }, otherwise: "without --server"}
+	withoutServer = condition{holds: func(u use) bool { return !u.server }, otherwise: "with --server"}
+	toFile        = condition{holds: func(u use) bool { return !locator.IsObject(u.GetDestination().GetUrl()) }, otherwise: "on a destination in S3"}
+	notSkipping   = condition{holds: func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP }, otherwise: "with --if-exists skip"}
+	overHTTP      = condition{holds: func(u use) bool { return u.uses(manifest.IsWeb) }, otherwise: "without an http:// or https:// URL"}
+	notInStore    = condition{holds: func(u use) bool { return u.uses(manifest.IsRemote) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
+	// An http:// URL may redirect to https, and a proxy may speak TLS.
+	mayUseTLS = condition{
+		holds: func(u use) bool {
+			return u.uses(scheme("http", "https", "ftps", "ftpes")) || u.uses(manifest.IsRemote) && scheme("https")(u.GetNetwork().GetProxy())
+		},
+		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
+	}
+	// The command, not the node, verifies a file that is kept.
+	waitsToVerify = condition{
+		holds: func(u use) bool {
+			return u.uploads() || notSkipping.holds(u) || !u.isOn("detach") && !u.isOn("no-start")
+		},
+		otherwise: "on a file that --if-exists skip keeps while the command does not wait",
+	}
+)
+
+func with(flag string) condition {
+	return condition{holds: func(u use) bool { return u.flags.Changed(flag) }, otherwise: "without --" + flag}
+}
+
+func without(flag string) condition {
+	return condition{holds: func(u use) bool { return !u.flags.Changed(flag) }, otherwise: "with --" + flag}
+}
+
+// notEmpty catches a script whose variable is not set.
+func notEmpty(flag string) condition {
+	return condition{func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" }, "with an empty value, so nothing would be checked", true}
+}
+
+func scheme(names ...string) func(url string) bool {
+	return func(url string) bool {
+		name, _, _ := strings.Cut(url, "://")
+		return slices.Contains(names, strings.ToLower(name))
+	}
+}
+
+func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
+
+func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
+
+// uses reports whether any URL at the far end of the transfer matches.
+func (u use) uses(matches func(url string) bool) bool {
+	if u.uploads() {
+		return matches(u.GetDestination().GetUrl())
+	}
+	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
+}
+
+// canFailIfExists is false for an upload over HTTP with the policy FAIL, which a node cannot tell from
+// the default. Nodes refuse the other policies themselves.
+func (u use) canFailIfExists() bool {
+	return !u.uploads() || !u.uses(manifest.IsWeb) || u.GetIfExists() != pb.ExistsPolicy_FAIL
+}
+
+// mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
+func (u use) mayAnnounce() bool {
+	return !slices.Contains([]remote.Protocol{remote.ProtocolGCS, remote.ProtocolRange, remote.ProtocolS3}, remote.Protocol(u.GetUpload().GetProtocol()))
+}
+
+func (u use) mayHaveParts() bool {
+	protocol := remote.Protocol(u.GetUpload().GetProtocol())
+	whole := protocol == remote.ProtocolPut || protocol == remote.ProtocolPost || u.GetUpload().GetForm() != nil
+	return !whole && !(u.uploads() && u.uses(locator.OnFileServer))
+}
+
+// checkScopes warns about each flag that has no effect on any transfer of a command, and refuses the
+// command if the effect is essential. A variable of the environment is a default for many commands,
+// and is ignored where it does not apply.
+func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) (err error) {
+	for i := range all {
+		all[i].flags, all[i].server = flags, len(j.Target.Servers) > 0
+	}
+	flags.Visit(func(f *pflag.Flag) {
+		if err != nil || len(all) == 0 || f.Value.Type() == "bool" && f.Value.String() == "false" {
+			return
+		}
+		for _, c := range flagScopes[f.Name] {
+			if slices.ContainsFunc(all, c.holds) {
+				continue
+			}
+			if c.essential {
+				err = failure.Usagef("--%s has no effect %s", f.Name, c.otherwise)
+			} else if !j.Quiet.Quiet {
+				j.App.Warn("--" + f.Name + " has no effect " + c.otherwise)
+			}
+			return
+		}
+	})
+	return err
+}
+
+// checkScopes checks the flags against the uploads that they made.
+func (p *putCommand) checkScopes(all []*pb.Transfer) error {
+	uses := make([]use, len(all))
+	for i, t := range all {
+		uses[i].Transfer = t
+	}
+	return checkScopes(&p.Job, p.spec.set, uses)
+}
+
+// checkScopes checks the flags against the downloads that they made.
+func (g *getCommand) checkScopes(all []*downloadRequest) error {
+	uses := make([]use, len(all))
+	for i, o := range all {
+		uses[i] = use{Transfer: o.transfer, stdout: g.out == "-", absolute: o.absolute}
+	}
+	return checkScopes(&g.Job, g.spec.set, uses)
+}
