@@ -112,6 +112,8 @@ type Config struct {
 	// OnDemand is for a node that runs for single commands: transfers of an earlier process are
 	// paused until a command resumes them.
 	OnDemand bool
+	// Crashed is the last incarnation of such a node that is known to have crashed, "" for none.
+	Crashed string
 	// Ended are transfers whose records such a node only reads when they are needed; nil for none.
 	Ended *Ended
 	// Random is uniform in [0,1), for jitter; math/rand/v2 by default.

@@ -80,10 +80,16 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Records: s.records, Stores: cfg.stores(), Uploads: cfg.Uploads, Resolver: cfg.Resolver,
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
-			Share:         s.sharing.Source,
-			LastType:      s.lastType,
-			Syncing:       make(chan struct{}, cfg.maxSyncing()),
-			Publish:       s.hub.Publish, Spooled: s.spool.Owns, DropTimeout: cfg.CallTimeout,
+			Died: func(ctx context.Context, node, incarnation string) bool {
+				ctx, cancel := context.WithTimeout(ctx, cfg.CallTimeout)
+				defer cancel()
+				return lease.Died(ctx, cfg.Records, node, incarnation)
+			},
+			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
+			Share:    s.sharing.Source,
+			LastType: s.lastType,
+			Syncing:  make(chan struct{}, cfg.maxSyncing()),
+			Publish:  s.hub.Publish, Spooled: s.spool.Owns, DropTimeout: cfg.CallTimeout,
 			CreateTask: func(ctx context.Context, state *task.State) error {
 				return requests.CreateTask(ctx, s, cfg.Sealer, state)
 			},

@@ -241,6 +241,9 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Add(func() error { return n.reloadOn(aux, hangup) }, func(error) { cancelAux() })
 	g.Add(func() error { return n.shortages.Watch(aux) }, func(error) { cancelAux() })
 	err := g.Run()
+	if n.role.foreground {
+		n.stopRecordingCrashes()
+	}
 	n.source.Close()
 	n.traces.Close()
 	if closer, ok := n.records.(io.Closer); ok {
@@ -312,6 +315,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Sealer: n.sealer, Meter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
 		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
+	}
+	if n.role.foreground {
+		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
 	}
 	if n.warm != nil {
 		cfg.OnRecordChanged = n.warm.Notify

@@ -40,7 +40,7 @@ func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
-	err := m.handle(ev)
+	err := m.handleWithSuspicion(ev)
 	if err == nil {
 		m.deleteWhenClean()
 	}
@@ -366,17 +366,19 @@ func (m *machine) lostUploadSearch() Begin {
 
 // keepsBytes reports whether a failed transfer keeps its bytes for a retry.
 func (m *machine) keepsBytes(err *errcode.Error) bool {
-	if m.Phase != PhaseFailed || err == nil || !m.canContinue() {
+	if m.Phase != PhaseFailed || err == nil {
 		return false
 	}
 	switch err.Code {
+	case errcode.Quarantined:
+		return true // removing them might crash as well
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
 		// A retry must not take a file that was left in place for somebody else's, and skip it.
 		return m.Session.Exposed
 	}
-	return true
+	return m.canContinue()
 }
 
 // canContinue reports whether bytes were moved that need not be moved again.

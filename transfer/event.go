@@ -65,8 +65,9 @@ type (
 // Reports.
 type (
 	// Recovered reports that another incarnation owned the transfer before: what it did after its
-	// last record is unknown. With Hold, the transfer is paused until it is resumed.
-	Recovered struct{ Hold bool }
+	// last record is unknown. With Hold, the transfer is paused until it is resumed. Died: that
+	// incarnation ended abnormally.
+	Recovered struct{ Hold, Died bool }
 	// Granted reports that the transfer has a slot.
 	Granted struct{}
 	// Revoked takes the slot away, for example when the node stops: the transfer is queued again.

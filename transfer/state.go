@@ -171,6 +171,8 @@ type State struct {
 	// Outages counts how often in a row there was no network, or the store was full or did not
 	// answer.
 	Outages int
+	// Suspicion is the evidence that the transfer ends the nodes that run it.
+	Suspicion Suspicion
 	// AttentionDeadline is when a transfer fails that waits for attention. Resolves counts how
 	// often in a row the resolver did not help; Resolving: it is being asked; not recorded.
 	AttentionDeadline time.Time

@@ -42,6 +42,12 @@ type Config struct {
 	Random func() float64
 	// HasOtherOwner reports whether a transfer still belongs to another owner.
 	HasOtherOwner func(ctx context.Context, rec *record.Transfer) bool
+	// Died reports whether an incarnation that has ended may have died. With OnDemand, only the
+	// incarnation Crashed has.
+	Died    func(ctx context.Context, node, incarnation string) bool
+	Crashed string
+	// Trials has capacity 1, and an element while a transfer is on trial.
+	Trials chan struct{}
 	// NewScope returns the scope for an actor of this incarnation.
 	NewScope func() *scope.Scope
 	// Admission is the actor that grants slots.

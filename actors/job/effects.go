@@ -56,11 +56,14 @@ func (t *job) Execute(ctx actor.Context, e any) {
 	case transfer.Queue:
 		t.queue(ctx, e)
 	case transfer.Release:
+		t.stopAwaitingTrial()
 		if !t.endSyncing() {
 			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		}
 	case transfer.After:
 		t.Later(ctx, e.Delay, &effectDue{e.Effect})
+	case endTrial:
+		e.trial.end()
 	case stopSelf:
 		t.release(ctx)
 	}

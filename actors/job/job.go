@@ -96,6 +96,8 @@ type job struct {
 	spans    tracing.Spans
 	// unsentRun is the run whose last request was not started, because it was finishing.
 	unsentRun *fetch.Run
+	// trial is nil unless the transfer waits for a trial or is on trial.
+	trial *trial
 	// purgers wait until the record is deleted.
 	purgers []*actor.PID
 }
@@ -108,6 +110,8 @@ type (
 		err   *errcode.Error
 		// theirs: its owner has not ended.
 		theirs bool
+		// died: its owner has ended abnormally.
+		died bool
 	}
 	recordSaved struct {
 		env   *recordpb.Envelope
@@ -172,7 +176,7 @@ func (t *job) Load(ctx actor.Context) {
 		if err != nil {
 			return &recordLoaded{err: err}
 		}
-		return &recordLoaded{rec: rec, state: rec.State(), theirs: t.cfg.HasOtherOwner(c, rec)}
+		return &recordLoaded{rec: rec, state: rec.State(), theirs: t.cfg.HasOtherOwner(c, rec), died: t.cfg.ownerDied(c, rec)}
 	})
 }
 
@@ -201,12 +205,16 @@ func (t *job) OnResult(ctx actor.Context, msg any) {
 		t.onCopying(ctx, msg)
 	case *partsFinished:
 		t.handOver(ctx)
+	case *trialDue:
+		t.onTrialDue(ctx, msg)
+	case *trialSurvived:
+		t.onTrialSurvived(ctx, msg)
 	}
 }
 
 // OnIdle implements owner.Logic.
 func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
-	if t.state.Settled() {
+	if t.state.Settled() && !t.awaitsTrial() {
 		ctx.Request(t.Reports, &Idle{ID: t.ID, LastSeen: lastSeen})
 	}
 }
@@ -256,7 +264,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 		}
 		held := t.cfg.OnDemand && !mine
 		t.spans.TakeOver(t.rec, &t.state, held)
-		_ = t.apply(ctx, transfer.Recovered{Hold: held})
+		_ = t.apply(ctx, transfer.Recovered{Hold: held, Died: msg.died})
 	}
 	t.Recovered = false
 	t.Own(ctx)
@@ -325,6 +333,7 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	if t.spans.Follow(t.rec, before, state) {
 		t.Queue(transfer.Persist{}) // beforeEnd there are bytes
 	}
+	t.reviewTrial()
 	t.run.Limit(t.state.Spec.RateLimit)
 	if err == nil && t.changed() {
 		t.publish(ctx)

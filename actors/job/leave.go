@@ -53,6 +53,7 @@ func (t *job) finishParts(ctx actor.Context, grace time.Duration) {
 }
 
 func (t *job) handOver(ctx actor.Context) {
+	t.stopAwaitingTrial()
 	_ = t.apply(ctx, transfer.Revoked{Unsent: t.unsent()})
 	t.Queue(stopSelf{})
 	t.Step(ctx)

@@ -25,7 +25,7 @@ func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 		if msg.Attached {
 			t.checkWait(ctx)
 		}
-		ctx.Send(sender, &message.Result{Snapshot: t.snapshot(), Performance: t.performance()})
+		ctx.Send(sender, &message.Result{Snapshot: t.snapshot(), Performance: t.performance(), WhyQueued: t.whyQueued()})
 	case *WakeUp:
 		if !t.checkWait(ctx) {
 			_ = t.apply(ctx, transfer.Woken{})
@@ -46,6 +46,13 @@ func (t *job) onGranted(ctx actor.Context, msg *admission.Granted) {
 	}
 	t.connections = msg.Connections
 	t.run.Share(msg.Connections, nil)
+	if !t.awaitTrial(ctx) {
+		t.useSlot(ctx)
+	}
+}
+
+// useSlot starts the transfer, unless it must wait.
+func (t *job) useSlot(ctx actor.Context) {
 	if t.state.Phase != transfer.PhaseQueued || !t.mustWait(ctx) {
 		_ = t.apply(ctx, transfer.Granted{})
 	}
@@ -92,6 +99,7 @@ func (t *job) onTurnRevoked(ctx actor.Context) {
 			_ = t.apply(ctx, transfer.Revoked{Unsent: unsent})
 		}
 	case transfer.PhaseQueued:
+		t.stopAwaitingTrial()
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
 	}

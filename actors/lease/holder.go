@@ -3,6 +3,7 @@ package lease
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -179,12 +180,17 @@ func (h *holder) onTick(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
+// maxFenced is how many fenced incarnations a lease names.
+const maxFenced = 8
+
 // fence stops all work until the lease is written for a new incarnation.
 func (h *holder) fence(ctx actor.Context) {
 	h.fenced = true
 	h.cfg.Guard.fence()
 	ctx.Send(h.worker, &Lost{})
 	if h.lease != nil {
+		fenced := h.lease.GetFenced()
+		h.next.Fenced = append(slices.Clone(fenced[max(0, len(fenced)+1-maxFenced):]), h.lease.GetIncarnation())
 		h.next.Incarnation, h.next.Epoch = newIncarnation(), h.lease.GetEpoch()+1
 		h.endRenewal()
 	}

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"slices"
 
 	"github.com/oklog/ulid/v2"
 	"google.golang.org/protobuf/proto"
@@ -89,6 +90,14 @@ func Read(ctx context.Context, store storage.RecordStore, node string) (*recordp
 		lease = nil
 	}
 	return lease, rec.Version, nil
+}
+
+// Died reports whether an incarnation that has ended may have died: its lease says neither that it
+// was released nor that its process outlived it. It returns false if the lease cannot be read.
+func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
+	lease, _, err := Read(ctx, store, node)
+	released := lease.GetIncarnation() == incarnation && lease.GetReleased()
+	return err == nil && !released && !slices.Contains(lease.GetFenced(), incarnation)
 }
 
 // newIncarnation returns an id that sorts after earlier ones, if the clocks agree.

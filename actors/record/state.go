@@ -57,7 +57,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	b.Acknowledged, b.Purging = Timestamp(s.Acknowledged), s.Purging
 	b.CancelWanted = s.CancelWanted
 	b.History, b.Fallbacks = encodeHistory(s.History), encodeFallbacks(s.Fallbacks)
-	b.Told = s.Announced
+	b.Told, b.Suspicion = s.Announced, encodeSuspicion(s.Suspicion)
 	b.WaitReason, b.WaitUntil = s.WaitReason, Timestamp(s.WaitUntil)
 	b.Outages, b.Resolves, b.AttentionDeadline = int32(s.Outages), int32(s.Resolves), Timestamp(s.AttentionDeadline)
 	b.Created, b.Updated, b.Finished = Timestamp(s.Created), Timestamp(s.Updated), Timestamp(s.Finished)
@@ -92,6 +92,17 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
 	b.WhileAttached = s.WhileAttached
 	return b
+}
+
+func encodeSuspicion(s transfer.Suspicion) *recordpb.Suspicion {
+	if s == (transfer.Suspicion{}) {
+		return nil
+	}
+	return &recordpb.Suspicion{Deaths: int32(s.Deaths), Bytes: s.Bytes, OnTrial: s.OnTrial}
+}
+
+func decodeSuspicion(b *recordpb.Suspicion) transfer.Suspicion {
+	return transfer.Suspicion{Deaths: int(b.GetDeaths()), Bytes: b.GetBytes(), OnTrial: b.GetOnTrial()}
 }
 
 // shownURL is a URL as it may be shown, "" for none.
@@ -184,7 +195,7 @@ func DecodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State 
 		Created: FromTimestamp(b.Created), Updated: FromTimestamp(b.Updated), Finished: FromTimestamp(b.Finished),
 		Queued: FromTimestamp(b.Queued), Started: FromTimestamp(b.Started),
 	}
-	s.Spec.ID = b.Id
+	s.Spec.ID, s.Suspicion = b.Id, decodeSuspicion(b.Suspicion)
 	for _, p := range b.Pauses {
 		s.Pauses = append(s.Pauses, transfer.PauseReason(p))
 	}

@@ -107,9 +107,8 @@ func (s *shard) recordFault(ctx context.Context, id string, fault *errcode.Error
 	}
 	state := rec.State()
 	if !state.Phase.Terminal() {
-		// The actor may have begun an upload before it crashed.
-		state.MaybeBegun = state.MaybeBegun || state.Gen.Upload == (transfer.UploadRef{})
-		state.Phase, state.Err, state.Finished, state.Pauses = transfer.PhaseFailed, fault, time.Now(), nil
+		// The effects are left to the transfer's next actor, which finds them in the record.
+		_, _ = state.Apply(transfer.Quarantine{Err: fault}, transfer.Context{Now: time.Now(), Node: s.cfg.Self.Node})
 		if err := s.write(ctx, rec, state, rec.Envelope.GetEpoch()); err != nil {
 			return nil, err
 		}

@@ -158,6 +158,6 @@ var codeTable = [...]Info{
 	{WebhookRedirect, Permanent, "UNEXPECTED_REDIRECTION", exitFailed, 502, "If the new address is right, give it with 'godwit task set ID --webhook URL'."},
 	{WebhookGone, Permanent, "GONE", exitFailed, 502, "The receiver wants no more deliveries; deliver again by hand if that was a mistake."},
 
-	{Quarantined, Permanent, "UNKNOWN", exitFailed, 500, "Report the error, then retry the transfer: the others are not affected."},
+	{Quarantined, Permanent, "UNKNOWN", exitFailed, 500, "Report the error with the log, then retry the transfer: it keeps its data, and the others are not affected."},
 	{Internal, Permanent, "UNKNOWN", exitFailed, 500, "Report the error with the node's log."},
 }

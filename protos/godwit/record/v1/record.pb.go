@@ -284,7 +284,9 @@ type Lease struct {
 	Timeout *durationpb.Duration `protobuf:"bytes,13,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// The node works only on shards that the record "owners" gives it. Older versions
 	// and commands on a data folder do not.
-	UsesOwners    bool `protobuf:"varint,14,opt,name=uses_owners,json=usesOwners,proto3" json:"uses_owners,omitempty"`
+	UsesOwners bool `protobuf:"varint,14,opt,name=uses_owners,json=usesOwners,proto3" json:"uses_owners,omitempty"`
+	// The last incarnations of this process that lost the lease; they have not crashed.
+	Fenced        []string `protobuf:"bytes,15,rep,name=fenced,proto3" json:"fenced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -415,6 +417,13 @@ func (x *Lease) GetUsesOwners() bool {
 		return x.UsesOwners
 	}
 	return false
+}
+
+func (x *Lease) GetFenced() []string {
+	if x != nil {
+		return x.Fenced
+	}
+	return nil
 }
 
 // Owners is the record "owners": which node has which shard.
@@ -557,7 +566,9 @@ type Transfer struct {
 	// The last span of work on it; absent where nothing is traced.
 	Span *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
 	// Repeats Outgoing.in_place, which is sealed, because it decides the format.
-	InPlace       bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
+	InPlace bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
+	// Absent unless an owner has died while it had the transfer.
+	Suspicion     *Suspicion `protobuf:"bytes,61,opt,name=suspicion,proto3" json:"suspicion,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -928,6 +939,77 @@ func (x *Transfer) GetInPlace() bool {
 	return false
 }
 
+func (x *Transfer) GetSuspicion() *Suspicion {
+	if x != nil {
+		return x.Suspicion
+	}
+	return nil
+}
+
+// Suspicion is the evidence that a transfer ends the nodes that run it.
+type Suspicion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many owners in a row died while the transfer made no progress.
+	Deaths int32 `protobuf:"varint,1,opt,name=deaths,proto3" json:"deaths,omitempty"`
+	// The largest number of bytes that had been moved at a death.
+	Bytes int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The transfer is running, and no other suspect is running on its node.
+	OnTrial       bool `protobuf:"varint,3,opt,name=on_trial,json=onTrial,proto3" json:"on_trial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Suspicion) Reset() {
+	*x = Suspicion{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Suspicion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Suspicion) ProtoMessage() {}
+
+func (x *Suspicion) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Suspicion.ProtoReflect.Descriptor instead.
+func (*Suspicion) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Suspicion) GetDeaths() int32 {
+	if x != nil {
+		return x.Deaths
+	}
+	return 0
+}
+
+func (x *Suspicion) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *Suspicion) GetOnTrial() bool {
+	if x != nil {
+		return x.OnTrial
+	}
+	return false
+}
+
 // Span is one of OpenTelemetry.
 type Span struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -943,7 +1025,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1037,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[6]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1050,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{6}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Span) GetTraceparent() string {
@@ -1004,7 +1086,7 @@ type Fallback struct {
 
 func (x *Fallback) Reset() {
 	*x = Fallback{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1098,7 @@ func (x *Fallback) String() string {
 func (*Fallback) ProtoMessage() {}
 
 func (x *Fallback) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1111,7 @@ func (x *Fallback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallback.ProtoReflect.Descriptor instead.
 func (*Fallback) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Fallback) GetKind() string {
@@ -1076,7 +1158,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1170,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1183,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Attempt) GetTime() *timestamppb.Timestamp {
@@ -1205,7 +1287,7 @@ type Spec struct {
 
 func (x *Spec) Reset() {
 	*x = Spec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1299,7 @@ func (x *Spec) String() string {
 func (*Spec) ProtoMessage() {}
 
 func (x *Spec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1312,7 @@ func (x *Spec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spec.ProtoReflect.Descriptor instead.
 func (*Spec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Spec) GetDirection() string {
@@ -1476,7 +1558,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1570,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[10]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1583,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{10}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Pin) GetEtag() string {
@@ -1538,7 +1620,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1632,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1645,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Notification) GetChannel() string {
@@ -1625,7 +1707,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1719,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1732,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Secret) GetSource() string {
@@ -1766,7 +1848,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1860,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +1873,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Network) GetProxy() string {
@@ -1911,7 +1993,7 @@ type Outgoing struct {
 
 func (x *Outgoing) Reset() {
 	*x = Outgoing{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +2005,7 @@ func (x *Outgoing) String() string {
 func (*Outgoing) ProtoMessage() {}
 
 func (x *Outgoing) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +2018,7 @@ func (x *Outgoing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outgoing.ProtoReflect.Descriptor instead.
 func (*Outgoing) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Outgoing) GetProtocol() string {
@@ -2072,7 +2154,7 @@ type FormPart struct {
 
 func (x *FormPart) Reset() {
 	*x = FormPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2166,7 @@ func (x *FormPart) String() string {
 func (*FormPart) ProtoMessage() {}
 
 func (x *FormPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2179,7 @@ func (x *FormPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormPart.ProtoReflect.Descriptor instead.
 func (*FormPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FormPart) GetName() string {
@@ -2166,7 +2248,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2260,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2273,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Session) GetProtocol() string {
@@ -2312,7 +2394,7 @@ type SessionPart struct {
 
 func (x *SessionPart) Reset() {
 	*x = SessionPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2406,7 @@ func (x *SessionPart) String() string {
 func (*SessionPart) ProtoMessage() {}
 
 func (x *SessionPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2419,7 @@ func (x *SessionPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionPart.ProtoReflect.Descriptor instead.
 func (*SessionPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SessionPart) GetNumber() int32 {
@@ -2385,7 +2467,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2479,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2492,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Header) GetName() string {
@@ -2466,7 +2548,7 @@ type Generation struct {
 
 func (x *Generation) Reset() {
 	*x = Generation{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2560,7 @@ func (x *Generation) String() string {
 func (*Generation) ProtoMessage() {}
 
 func (x *Generation) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2573,7 @@ func (x *Generation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generation.ProtoReflect.Descriptor instead.
 func (*Generation) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Generation) GetNumber() int32 {
@@ -2658,7 +2740,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +2752,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +2765,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Upload) GetName() string {
@@ -2712,7 +2794,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2806,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2819,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Part) GetNumber() int32 {
@@ -2779,7 +2861,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +2873,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +2886,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -2843,7 +2925,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +2937,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +2950,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Error) GetCode() string {
@@ -2968,7 +3050,7 @@ type CompletionGroup struct {
 
 func (x *CompletionGroup) Reset() {
 	*x = CompletionGroup{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3062,7 @@ func (x *CompletionGroup) String() string {
 func (*CompletionGroup) ProtoMessage() {}
 
 func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3075,7 @@ func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionGroup.ProtoReflect.Descriptor instead.
 func (*CompletionGroup) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CompletionGroup) GetId() string {
@@ -3218,7 +3300,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3230,7 +3312,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3243,7 +3325,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TaskSpec) GetKind() string {
@@ -3373,7 +3455,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3385,7 +3467,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3398,7 +3480,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Task) GetId() string {
@@ -3535,7 +3617,7 @@ type TaskAttempt struct {
 
 func (x *TaskAttempt) Reset() {
 	*x = TaskAttempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3547,7 +3629,7 @@ func (x *TaskAttempt) String() string {
 func (*TaskAttempt) ProtoMessage() {}
 
 func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3560,7 +3642,7 @@ func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskAttempt.ProtoReflect.Descriptor instead.
 func (*TaskAttempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TaskAttempt) GetStart() *timestamppb.Timestamp {
@@ -3633,7 +3715,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +3727,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +3740,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Group) GetName() string {
@@ -3746,7 +3828,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3758,7 +3840,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3771,7 +3853,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Link) GetWriteId() []byte {
@@ -3806,7 +3888,7 @@ type LinkUsage struct {
 
 func (x *LinkUsage) Reset() {
 	*x = LinkUsage{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3818,7 +3900,7 @@ func (x *LinkUsage) String() string {
 func (*LinkUsage) ProtoMessage() {}
 
 func (x *LinkUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3831,7 +3913,7 @@ func (x *LinkUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkUsage.ProtoReflect.Descriptor instead.
 func (*LinkUsage) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LinkUsage) GetStart() *timestamppb.Timestamp {
@@ -3860,7 +3942,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3872,7 +3954,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3885,7 +3967,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -3922,7 +4004,7 @@ type WarmSet struct {
 
 func (x *WarmSet) Reset() {
 	*x = WarmSet{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3934,7 +4016,7 @@ func (x *WarmSet) String() string {
 func (*WarmSet) ProtoMessage() {}
 
 func (x *WarmSet) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3947,7 +4029,7 @@ func (x *WarmSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSet.ProtoReflect.Descriptor instead.
 func (*WarmSet) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *WarmSet) GetWriteId() []byte {
@@ -3997,7 +4079,7 @@ type WarmState struct {
 
 func (x *WarmState) Reset() {
 	*x = WarmState{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4091,7 @@ func (x *WarmState) String() string {
 func (*WarmState) ProtoMessage() {}
 
 func (x *WarmState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4104,7 @@ func (x *WarmState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmState.ProtoReflect.Descriptor instead.
 func (*WarmState) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WarmState) GetDownload() *Spec {
@@ -4195,7 +4277,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4207,7 +4289,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4220,7 +4302,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -4296,7 +4378,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4308,7 +4390,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4321,7 +4403,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -4437,7 +4519,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
 	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\x1c\n" +
-	"\trestoring\x18\x04 \x01(\bR\trestoring\"\xaa\x03\n" +
+	"\trestoring\x18\x04 \x01(\bR\trestoring\"\xc2\x03\n" +
 	"\x05Lease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
@@ -4456,12 +4538,13 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\arunning\x18\f \x03(\tR\arunning\x123\n" +
 	"\atimeout\x18\r \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1f\n" +
 	"\vuses_owners\x18\x0e \x01(\bR\n" +
-	"usesOwners\"|\n" +
+	"usesOwners\x12\x16\n" +
+	"\x06fenced\x18\x0f \x03(\tR\x06fenced\"|\n" +
 	"\x06Owners\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
-	"\x04next\x18\x04 \x03(\rR\x04next\"\xca\x0e\n" +
+	"\x04next\x18\x04 \x03(\rR\x04next\"\x85\x0f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -4520,9 +4603,14 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"wait_until\x18. \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12*\n" +
 	"\x04span\x18/ \x01(\v2\x16.godwit.record.v1.SpanR\x04span\x12\x19\n" +
-	"\bin_place\x18< \x01(\bR\ainPlaceB\b\n" +
+	"\bin_place\x18< \x01(\bR\ainPlace\x129\n" +
+	"\tsuspicion\x18= \x01(\v2\x1b.godwit.record.v1.SuspicionR\tsuspicionB\b\n" +
 	"\x06_crc64B\x0e\n" +
-	"\f_answer_size\"v\n" +
+	"\f_answer_size\"T\n" +
+	"\tSuspicion\x12\x16\n" +
+	"\x06deaths\x18\x01 \x01(\x05R\x06deaths\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
+	"\bon_trial\x18\x03 \x01(\bR\aonTrial\"v\n" +
 	"\x04Span\x12 \n" +
 	"\vtraceparent\x18\x01 \x01(\tR\vtraceparent\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\tR\bprevious\x120\n" +
@@ -4907,7 +4995,7 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_record_proto_rawDescData
 }
 
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: godwit.record.v1.Envelope
 	(*Owner)(nil),                 // 1: godwit.record.v1.Owner
@@ -4915,143 +5003,145 @@ var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Lease)(nil),                 // 3: godwit.record.v1.Lease
 	(*Owners)(nil),                // 4: godwit.record.v1.Owners
 	(*Transfer)(nil),              // 5: godwit.record.v1.Transfer
-	(*Span)(nil),                  // 6: godwit.record.v1.Span
-	(*Fallback)(nil),              // 7: godwit.record.v1.Fallback
-	(*Attempt)(nil),               // 8: godwit.record.v1.Attempt
-	(*Spec)(nil),                  // 9: godwit.record.v1.Spec
-	(*Pin)(nil),                   // 10: godwit.record.v1.Pin
-	(*Notification)(nil),          // 11: godwit.record.v1.Notification
-	(*Secret)(nil),                // 12: godwit.record.v1.Secret
-	(*Network)(nil),               // 13: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 14: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 15: godwit.record.v1.FormPart
-	(*Session)(nil),               // 16: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 17: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 18: godwit.record.v1.Header
-	(*Generation)(nil),            // 19: godwit.record.v1.Generation
-	(*Upload)(nil),                // 20: godwit.record.v1.Upload
-	(*Part)(nil),                  // 21: godwit.record.v1.Part
-	(*Response)(nil),              // 22: godwit.record.v1.Response
-	(*Error)(nil),                 // 23: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 24: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 25: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 26: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 27: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 28: godwit.record.v1.Group
-	(*Link)(nil),                  // 29: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 30: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 31: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 32: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 33: godwit.record.v1.WarmState
-	(*WarmItem)(nil),              // 34: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 35: godwit.record.v1.WarmVersion
-	nil,                           // 36: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 37: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 38: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 39: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 41: google.protobuf.Duration
+	(*Suspicion)(nil),             // 6: godwit.record.v1.Suspicion
+	(*Span)(nil),                  // 7: godwit.record.v1.Span
+	(*Fallback)(nil),              // 8: godwit.record.v1.Fallback
+	(*Attempt)(nil),               // 9: godwit.record.v1.Attempt
+	(*Spec)(nil),                  // 10: godwit.record.v1.Spec
+	(*Pin)(nil),                   // 11: godwit.record.v1.Pin
+	(*Notification)(nil),          // 12: godwit.record.v1.Notification
+	(*Secret)(nil),                // 13: godwit.record.v1.Secret
+	(*Network)(nil),               // 14: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 15: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 16: godwit.record.v1.FormPart
+	(*Session)(nil),               // 17: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 18: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 19: godwit.record.v1.Header
+	(*Generation)(nil),            // 20: godwit.record.v1.Generation
+	(*Upload)(nil),                // 21: godwit.record.v1.Upload
+	(*Part)(nil),                  // 22: godwit.record.v1.Part
+	(*Response)(nil),              // 23: godwit.record.v1.Response
+	(*Error)(nil),                 // 24: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 25: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 26: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 27: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 28: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 29: godwit.record.v1.Group
+	(*Link)(nil),                  // 30: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 31: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 32: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 33: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 34: godwit.record.v1.WarmState
+	(*WarmItem)(nil),              // 35: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 36: godwit.record.v1.WarmVersion
+	nil,                           // 37: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 38: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 39: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 40: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 41: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 42: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	1,  // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
-	40, // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	41, // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	41, // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	42, // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
 	1,  // 3: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	19, // 4: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	40, // 5: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	22, // 6: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	23, // 7: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	20, // 8: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	40, // 9: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	40, // 10: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	40, // 11: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	9,  // 12: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	8,  // 13: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	40, // 14: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	40, // 15: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	7,  // 16: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	40, // 17: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	40, // 18: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	40, // 19: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	6,  // 20: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	40, // 21: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	40, // 22: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	23, // 23: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	36, // 24: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	10, // 25: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	11, // 26: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	40, // 27: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	40, // 28: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	18, // 29: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	14, // 30: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	16, // 31: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	20, // 32: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	13, // 33: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	18, // 34: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	10, // 35: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	15, // 36: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	18, // 37: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	10, // 38: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	17, // 39: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	40, // 40: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	40, // 41: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	20, // 42: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	21, // 43: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	21, // 44: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	23, // 45: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	18, // 46: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	40, // 47: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	40, // 48: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	37, // 49: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	11, // 50: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	40, // 51: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	40, // 52: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	40, // 53: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	23, // 54: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	9,  // 55: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	12, // 56: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	40, // 57: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	18, // 58: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	27, // 59: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	40, // 60: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	40, // 61: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	40, // 62: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	23, // 63: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	40, // 64: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	40, // 65: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	40, // 66: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	40, // 67: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	23, // 68: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	38, // 69: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	39, // 70: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	40, // 71: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	40, // 72: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	30, // 73: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	31, // 74: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	40, // 75: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	40, // 76: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	40, // 77: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	9,  // 78: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	12, // 79: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	24, // 80: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	25, // 81: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	40, // 82: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	40, // 83: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	40, // 84: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	40, // 85: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	40, // 86: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	34, // 87: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	23, // 88: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	23, // 89: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	35, // 90: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	40, // 91: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	40, // 92: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	23, // 93: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	20, // 4: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	41, // 5: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	23, // 6: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	24, // 7: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	21, // 8: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	41, // 9: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	41, // 10: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	41, // 11: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	10, // 12: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	9,  // 13: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	41, // 14: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	41, // 15: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	8,  // 16: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	41, // 17: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	41, // 18: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	41, // 19: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	7,  // 20: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	6,  // 21: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	41, // 22: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	41, // 23: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	24, // 24: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	37, // 25: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	11, // 26: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	12, // 27: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	41, // 28: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	41, // 29: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	19, // 30: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	15, // 31: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	17, // 32: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	21, // 33: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	14, // 34: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	19, // 35: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	11, // 36: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	16, // 37: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	19, // 38: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	11, // 39: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	18, // 40: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	41, // 41: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	41, // 42: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	21, // 43: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	22, // 44: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	22, // 45: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	24, // 46: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	19, // 47: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	41, // 48: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	41, // 49: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	38, // 50: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	12, // 51: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	41, // 52: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	41, // 53: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	41, // 54: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	24, // 55: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	10, // 56: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	13, // 57: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	41, // 58: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	19, // 59: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	28, // 60: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	41, // 61: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	41, // 62: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	41, // 63: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	24, // 64: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	41, // 65: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	41, // 66: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	41, // 67: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	41, // 68: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	24, // 69: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	39, // 70: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	40, // 71: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	41, // 72: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	41, // 73: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	31, // 74: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	32, // 75: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	41, // 76: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	41, // 77: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	41, // 78: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	10, // 79: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	13, // 80: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	25, // 81: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	26, // 82: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	41, // 83: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	41, // 84: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	41, // 85: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	41, // 86: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	41, // 87: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	35, // 88: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	24, // 89: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	24, // 90: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	36, // 91: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	41, // 92: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	41, // 93: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	24, // 94: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	95, // [95:95] is the sub-list for method output_type
+	95, // [95:95] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -5060,17 +5150,17 @@ func file_godwit_record_v1_record_proto_init() {
 		return
 	}
 	file_godwit_record_v1_record_proto_msgTypes[5].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[9].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[19].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[27].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[10].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[20].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[28].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,280 @@
+package actors_test
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/record"
+	"godwit/endpoint"
+	"godwit/storage/storagetest"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/group"
+	"godwit/transfer/request"
+)
+
+// silent is the response of a server that accepts a request and never responds.
+var silent = actorstest.Answer{Delay: 24 * time.Hour}
+
+// killer ends nodes on behalf of a transfer.
+type killer chan struct{}
+
+func (k killer) kill() {
+	select {
+	case k <- struct{}{}:
+	default:
+	}
+}
+
+// restartUntilStable restarts the node after each kill, until it survives two minutes.
+func (k killer) restartUntilStable(b *bubble, sys *actors.System) (_ *actors.System, deaths int) {
+	b.Helper()
+	for ; deaths < 20; deaths++ {
+		select {
+		case <-k:
+			settle(time.Millisecond)
+			sys.Abandon()
+			sys = b.node()
+		case <-time.After(2 * time.Minute):
+			return sys, deaths
+		}
+	}
+	b.Fatal("the node keeps dying")
+	return nil, 0
+}
+
+func (b *bubble) suspicion(id string) transfer.Suspicion {
+	b.Helper()
+	rec, err := (&record.Store{Records: b.records, Sealer: actorstest.Sealer{}}).Read(b.Context(), id)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return rec.State().Suspicion
+}
+
+// makeSuspects kills the node until its running transfers are suspects, and returns the next node.
+func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
+	for range 3 {
+		settle(time.Second)
+		sys.Abandon()
+		sys = b.node()
+	}
+	settle(time.Second)
+	return sys
+}
+
+// TestKillerIsQuarantined: one of eight transfers ends every node that runs it. Only that transfer fails,
+// although no other one makes progress in the meantime.
+func TestKillerIsQuarantined(t *testing.T) {
+	inBubble(t, 2, func(b *bubble) {
+		k := make(killer, 1)
+		var mended atomic.Bool
+		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+			if mended.Load() {
+				return actorstest.Answer{}
+			}
+			if strings.HasSuffix(req.URL, "/guilty") {
+				k.kill()
+			}
+			return actorstest.Answer{Delay: 3 * time.Minute}
+		}
+		b.config = rareRenewals
+		sys := b.node()
+		for i := range 7 {
+			b.create(sys, b.spec(fmt.Sprint("innocent-", i), oneConnection), true)
+		}
+		b.create(sys, b.spec("guilty"), true)
+		sys, deaths := k.restartUntilStable(b, sys)
+		if err := b.want(sys, "guilty", transfer.PhaseFailed).State.Err; err.Code != errcode.Quarantined || deaths != 6 {
+			b.Errorf("after %d deaths: %v", deaths, err)
+		}
+		mended.Store(true)
+		for i := range 7 {
+			b.completed(sys, fmt.Sprint("innocent-", i))
+		}
+		b.command(sys, "guilty", transfer.Retry{})
+		b.completed(sys, "guilty")
+	})
+}
+
+// TestKillerKeepsItsData: a transfer that ends its node at a later step is quarantined too, and a retry
+// does not fetch its parts again.
+func TestKillerKeepsItsData(t *testing.T) {
+	for _, op := range []storagetest.Op{storagetest.OpReadBack, storagetest.OpComplete} {
+		t.Run(string(op), func(t *testing.T) {
+			inBubble(t, 4, func(b *bubble) {
+				k := make(killer, 1)
+				var mended atomic.Bool
+				b.hook = func(c storagetest.Call) storagetest.Fault {
+					if c.Op != op || mended.Load() {
+						return storagetest.Fault{}
+					}
+					k.kill()
+					return storagetest.Fault{Delay: time.Hour}
+				}
+				b.config = rareRenewals
+				sys := b.node()
+				b.create(sys, b.spec("a", func(s *request.Spec) { s.WantSHA256 = true }), true)
+				sys, _ = k.restartUntilStable(b, sys)
+				b.code(b.want(sys, "a", transfer.PhaseFailed).State.Err, errcode.Quarantined)
+				mended.Store(true)
+				received := b.meter.count("received")
+				b.command(sys, "a", transfer.Retry{})
+				b.completed(sys, "a")
+				if again := b.meter.count("received") - received; again > 0 {
+					b.Errorf("%d bytes were fetched again", again)
+				}
+			})
+		})
+	}
+}
+
+// TestKilledNodesQuarantineNothing: transfers that make no progress finish however often and at whatever
+// interval their node is killed.
+func TestKilledNodesQuarantineNothing(t *testing.T) {
+	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
+		t.Run(interval.String(), func(t *testing.T) {
+			inBubble(t, 2, func(b *bubble) {
+				var mended atomic.Bool
+				b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+					if mended.Load() {
+						return actorstest.Answer{}
+					}
+					return silent
+				}
+				sys := b.node()
+				b.create(sys, b.spec("a"), true)
+				for range 12 {
+					settle(interval)
+					sys.Abandon()
+					sys = b.node()
+				}
+				mended.Store(true)
+				sys.Abandon()
+				b.completed(b.node(), "a")
+			})
+		})
+	}
+}
+
+// TestProgressClearsSuspicion: a transfer whose node dies after every part is never delayed.
+func TestProgressClearsSuspicion(t *testing.T) {
+	inBubble(t, 12, func(b *bubble) {
+		b.objects = actorstest.NewObjects(s3Limits()) // progress is rarely recorded
+		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		sys := b.node()
+		b.create(sys, b.spec("a", oneConnection), true)
+		for range 8 {
+			settle(1500 * time.Millisecond)
+			b.want(sys, "a", transfer.PhaseRunning)
+			sys.Abandon()
+			sys = b.node()
+		}
+		b.completed(sys, "a")
+	})
+}
+
+// TestOrderlyEndsAreNoDeaths: neither a graceful stop nor a lost lease makes a suspect.
+func TestOrderlyEndsAreNoDeaths(t *testing.T) {
+	inBubble(t, 2, func(b *bubble) {
+		var outage atomic.Bool
+		b.hook = func(c storagetest.Call) storagetest.Fault {
+			if outage.Load() && strings.HasPrefix(c.Name, "nodes/") {
+				return storagetest.Refused()
+			}
+			return storagetest.Fault{}
+		}
+		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return silent }
+		sys := b.node()
+		b.create(sys, b.spec("a"), true)
+		for range 4 {
+			settle(time.Second)
+			if err := sys.Stop(b.Context()); err != nil {
+				b.Fatal(err)
+			}
+			sys = b.node()
+		}
+		settle(time.Second)
+		if s := b.suspicion("a"); s.Deaths != 0 {
+			b.Errorf("after graceful stops: %+v", s)
+		}
+		epoch := b.get(sys, "a").Epoch
+		for range 4 {
+			outage.Store(true)
+			settle(6 * time.Second)
+			outage.Store(false)
+			settle(2 * time.Second)
+		}
+		if s, claims := b.suspicion("a"), b.get(sys, "a").Epoch-epoch; s.Deaths > 1 || claims != 4 {
+			b.Errorf("after %d lost leases: %+v", claims, s)
+		}
+	})
+}
+
+// TestSuspectsTakeTurns: a suspect waits with a reason while another one is on trial, and gives up its
+// slot when it is paused meanwhile.
+func TestSuspectsTakeTurns(t *testing.T) {
+	inBubble(t, 2, func(b *bubble) {
+		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+			if strings.HasSuffix(req.URL, "/new") {
+				return actorstest.Answer{}
+			}
+			return silent
+		}
+		b.config = func(c *actors.Config) { c.Slots = 2 }
+		sys := b.node()
+		b.create(sys, b.spec("a"), true)
+		b.create(sys, b.spec("b"), true)
+		sys = b.makeSuspects(sys)
+		first, second := "a", "b"
+		if b.suspicion("b").OnTrial {
+			first, second = "b", "a"
+		}
+		snap, reasons, err := sys.Explain(b.Context(), second)
+		if err != nil || snap.State.Phase != transfer.PhaseQueued || !strings.Contains(strings.Join(reasons, " "), "one at a time") {
+			b.Fatalf("the second suspect: %q, %v", reasons, err)
+		}
+		b.command(sys, second, transfer.Pause{})
+		b.create(sys, b.spec("new"), true)
+		b.completed(sys, "new")
+		b.command(sys, second, transfer.Resume{})
+		settle(time.Second)
+		b.want(sys, second, transfer.PhaseQueued)
+		settle(transfer.TrialTime)
+		b.want(sys, first, transfer.PhaseRunning)
+		b.want(sys, second, transfer.PhaseRunning)
+		if s := b.suspicion(first); s.Deaths != 0 || s.OnTrial {
+			b.Errorf("after a survived trial: %+v", s)
+		}
+	})
+}
+
+// TestKillerInGroup: a serialized group continues after its member was quarantined.
+func TestKillerInGroup(t *testing.T) {
+	inBubble(t, 2, func(b *bubble) {
+		k := make(killer, 1)
+		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+			if strings.HasSuffix(req.URL, "/guilty") {
+				k.kill()
+				return silent
+			}
+			return actorstest.Answer{}
+		}
+		b.config = rareRenewals
+		sys := b.node()
+		if _, _, err := sys.CreateGroup(b.Context(), group.Spec{Name: "g", Behavior: group.Serialized}); err != nil {
+			b.Fatal(err)
+		}
+		for _, id := range []string{"guilty", "next"} {
+			b.create(sys, b.spec(id, func(s *request.Spec) { s.Group = "g" }), true)
+		}
+		sys, _ = k.restartUntilStable(b, sys)
+		b.code(b.want(sys, "guilty", transfer.PhaseFailed).State.Err, errcode.Quarantined)
+		b.completed(sys, "next")
+	})
+}

@@ -1,0 +1,71 @@
+package node
+
+import (
+	"bufio"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+)
+
+// Files in the data dir of a command. Each has an incarnation in its first line, followed by what
+// the Go runtime printed when that incarnation crashed.
+const (
+	// crashFile belongs to the running process, lastCrashFile to the last one that crashed.
+	crashFile     = "node.crash"
+	lastCrashFile = "last-crash.log"
+)
+
+// recordCrashes makes the runtime copy its report of a fatal error into the data dir, which tells a
+// crash from a kill. It returns the incarnation that crashed last, "" for none. The caller holds the
+// lock of the data dir until it has called stopRecordingCrashes.
+func (n *Node) recordCrashes(incarnation string) (crashed string) {
+	current, last := filepath.Join(n.cfg.DataDir, crashFile), filepath.Join(n.cfg.DataDir, lastCrashFile)
+	var err error
+	if crashedIncarnation(current) != "" {
+		err = os.Rename(current, last)
+	}
+	if err = errors.Join(err, setCrashOutput(current, incarnation)); err != nil {
+		n.cfg.Logger.Debug("crashes are not recorded", slog.Any("error", err))
+	}
+	return crashedIncarnation(last)
+}
+
+func setCrashOutput(path, incarnation string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteString(incarnation + "\n"); err == nil {
+		err = debug.SetCrashOutput(f, debug.CrashOptions{})
+	}
+	return errors.Join(err, f.Close())
+}
+
+// stopRecordingCrashes undoes recordCrashes.
+func (n *Node) stopRecordingCrashes() {
+	err := errors.Join(debug.SetCrashOutput(nil, debug.CrashOptions{}), os.Remove(filepath.Join(n.cfg.DataDir, crashFile)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		n.cfg.Logger.Debug("the file for crashes is left behind", slog.Any("error", err))
+	}
+}
+
+// crashedIncarnation returns the incarnation of a file with a report, or "". SIGQUIT causes a report
+// too, but it comes from a user.
+func crashedIncarnation(path string) string {
+	f, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = f.Close() }()
+	lines := bufio.NewScanner(f)
+	lines.Scan()
+	incarnation := lines.Text()
+	if !lines.Scan() || strings.HasPrefix(lines.Text(), "SIGQUIT") {
+		return ""
+	}
+	return incarnation
+}

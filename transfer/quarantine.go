@@ -1,0 +1,137 @@
+package transfer
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// A fatal error or lack of memory ends a node without naming the transfer that caused it, and the
+// next node would run the same record. All transfers that were interrupted are therefore suspected,
+// and then tried one at a time: only deaths during its own trial quarantine a transfer.
+
+const (
+	// suspectAfter is the number of deaths after which a transfer runs only on trial.
+	suspectAfter = 3
+	// TrialTime is how long a node must survive a trial to clear a transfer that makes no progress.
+	TrialTime = 10 * time.Second
+)
+
+// trialDelays has, for each trial, how long the node must first survive without the transfer. The
+// last delay is longer than TrialTime, so a node that is killed at any fixed interval either survives
+// the first trial or never starts the last one.
+var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
+
+// Suspicion is the evidence that a transfer ends the nodes that run it.
+type Suspicion struct {
+	// Deaths counts the owners in a row that died while the transfer made no progress. From
+	// suspectAfter on, only deaths during a trial count.
+	Deaths int
+	// Bytes is the largest number of bytes that had been moved at a death. More is progress.
+	Bytes int64
+	// OnTrial: the transfer is running, and no other suspect is running on its node.
+	OnTrial bool
+}
+
+type (
+	// Quarantine fails a transfer that must not run again until a user retries it. The transfer
+	// keeps its data.
+	Quarantine struct{ Err *errcode.Error }
+	// Survived reports that the node has survived TrialTime of a trial.
+	Survived struct{}
+)
+
+func (Quarantine) event() {}
+func (Survived) event()   {}
+
+// NextTrial reports whether the transfer may use a slot only for a trial, and how long the node must
+// survive before that. Granted then begins the trial, which lasts while Suspicion.OnTrial is set.
+func (s *State) NextTrial() (delay time.Duration, needed bool) {
+	n := s.Suspicion.Deaths - suspectAfter
+	if n < 0 || n >= len(trialDelays) || s.Suspicion.OnTrial || !s.acceptsSlot() {
+		return 0, false
+	}
+	return trialDelays[n], true
+}
+
+func (s *State) acceptsSlot() bool { return s.Phase == PhaseQueued || s.Phase == PhaseCompleting }
+
+// handleWithSuspicion handles an event and keeps the suspicion up to date.
+func (m *machine) handleWithSuspicion(ev Event) *errcode.Error {
+	switch e := ev.(type) {
+	case Quarantine:
+		m.quarantine(e.Err)
+		return nil
+	case Survived:
+		if m.Suspicion.OnTrial {
+			m.clearSuspicion()
+		}
+		return nil
+	case Recovered:
+		m.countDeath(e.Died)
+		return m.handle(ev)
+	case Revoked:
+		m.Suspicion.OnTrial = false // the trial proves nothing
+		return m.handle(ev)
+	case Granted:
+		if _, needed := m.NextTrial(); needed {
+			m.Suspicion.OnTrial = true
+			m.persist()
+		} else if m.acceptsSlot() && m.Suspicion.Deaths >= suspectAfter+len(trialDelays) {
+			m.convict()
+			return nil
+		}
+	}
+	wasActive := m.active()
+	err := m.handle(ev)
+	// An attempt that ends in any way, with an error too, has not ended its node.
+	if m.Suspicion.Deaths > 0 && (m.movedBytes() > m.Suspicion.Bytes || wasActive && !m.active()) {
+		m.clearSuspicion()
+	}
+	return err
+}
+
+// countDeath counts the death of the previous owner if the transfer may have caused it. The write
+// that claims the record stores the count.
+func (m *machine) countDeath(died bool) {
+	s := &m.Suspicion
+	// The start of an attempt is not recorded, so a queued transfer may have been running.
+	if died && (m.active() || m.Phase == PhaseQueued) && (s.Deaths < suspectAfter || s.OnTrial) {
+		s.Deaths++
+		s.Bytes = max(s.Bytes, m.movedBytes())
+	}
+	s.OnTrial = false
+}
+
+// clearSuspicion resets the count. That is worth a write of its own only if the next death would
+// make or keep the transfer a suspect.
+func (m *machine) clearSuspicion() {
+	urgent := m.Suspicion.Deaths+1 >= suspectAfter
+	m.Suspicion.Deaths, m.Suspicion.OnTrial = 0, false
+	if urgent && !slices.Contains(m.effects, Effect(Persist{})) {
+		m.persist()
+	}
+}
+
+// convict quarantines a transfer that has failed all trials. That happens when it gets a slot, not
+// when it is claimed, so that a command reports the failure instead of retrying the transfer.
+func (m *machine) convict() {
+	if !m.active() {
+		m.do(Release{})
+	}
+	m.quarantine(errcode.Errorf(errcode.Quarantined,
+		"godwit ended abnormally %d times in a row while it was running this transfer, so the transfer was set aside with its data; "+
+			"look for a fatal error or lack of memory in the log, then retry the transfer", m.Suspicion.Deaths))
+}
+
+func (m *machine) quarantine(err *errcode.Error) {
+	if m.Phase.Terminal() {
+		return
+	}
+	// A download may have begun an object that is not recorded.
+	m.MaybeBegun = m.MaybeBegun || !m.uploads() && m.Gen.Upload == (UploadRef{})
+	// A retry begins with the first trial.
+	m.Suspicion.Deaths, m.Suspicion.OnTrial = min(m.Suspicion.Deaths, suspectAfter), false
+	m.end(PhaseFailed, err)
+}
