@@ -323,7 +323,11 @@ func (w *writer) fill(content io.Reader) error {
 			return upload.Stopping().Err
 		}
 		w.join()
-		if err := w.await(len(w.streams)*w.session.depth() - 1); err != nil {
+		most := len(w.streams)*w.session.depth() - 1
+		if w.from > 0 && w.at == w.from {
+			most = 0 // a server that cannot resume may take a second to refuse each write
+		}
+		if err := w.await(most); err != nil {
 			return err
 		}
 		size, err := w.writeBlock(content, next)
