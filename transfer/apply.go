@@ -377,6 +377,9 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
 		// A retry must not take a file that was left in place for somebody else's, and skip it.
 		return m.Session.Exposed
+	case errcode.UploadProtocol:
+		// A retry would believe what the server says about this session, perhaps that it is complete.
+		return m.Session.Protocol == remote.ProtocolS3
 	}
 	return m.canContinue()
 }

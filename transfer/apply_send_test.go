@@ -89,3 +89,9 @@ func TestSyncedOffset(t *testing.T) {
 		t.Errorf("%+v", u.Session)
 	}
 }
+
+func TestRetryDistrustsSessionAfterProtocolError(t *testing.T) {
+	u := newSFTPUpload(t, false)
+	u.Session.Protocol = remote.ProtocolTus
+	u.expect(OpenSession{}, Confirmed{Offset: 3}, SendFailed{Err: errcode.Errorf(errcode.UploadProtocol, "too many bytes")}, Retry{}, Granted{})
+}

@@ -1,6 +1,7 @@
 package upload
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/hex"
@@ -137,6 +138,19 @@ func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte,
 		return nil, &Failure{Err: contentError(err)}
 	}
 	return h.Sum(nil), nil
+}
+
+// StartsWith reports whether the content begins with prefix, which is not longer than the content.
+func (d *Upload) StartsWith(ctx context.Context, prefix []byte) (bool, *Failure) {
+	r, err := d.Reread(ctx, 0, int64(len(prefix)))
+	if err != nil {
+		return false, &Failure{Err: contentError(err)}
+	}
+	own, err := io.ReadAll(r)
+	if err := errors.Join(err, r.Close()); err != nil {
+		return false, &Failure{Err: contentError(err)}
+	}
+	return bytes.Equal(own, prefix), nil
 }
 
 // WholeSum is the SHA-256 of the content if n bytes from offset on are all of it

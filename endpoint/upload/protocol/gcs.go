@@ -110,6 +110,9 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 			return p.finish(r, at+size, d.Size)
 		}
 		has, _ := received(r)
+		if has > at+size {
+			return nil, r.Failed(errcode.UploadProtocol, "the server has %d bytes, only %d were sent", has, at+size)
+		}
 		if f = misplaced(r, at, has, d.Size); f != nil {
 			return nil, f
 		}

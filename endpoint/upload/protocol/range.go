@@ -73,7 +73,7 @@ func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int6
 			}
 		}
 		if end == d.Size {
-			return p.check(ctx, c, d, r)
+			return p.check(ctx, c, d, r, from)
 		}
 		progress.Confirmed(end, d.Session.Expires)
 		at = end
@@ -111,18 +111,45 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 	return r.Refused()
 }
 
-// check looks whether the server has all of it: one that ignores Content-Range
-// received the last chunk only. One that does not answer HEAD is believed.
-func (ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply) (*upload.Answer, *upload.Failure) {
+// check asks whether the server has the whole content: a server that ignores Content-Range has only
+// the last chunk. A server that refuses HEAD is believed. from is where this attempt began.
+func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply, from int64) (*upload.Answer, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
-	if f != nil || r.Status != http.StatusOK {
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient && d.Size > d.Chunk(rangeChunk):
+		return nil, f
+	case f != nil || r.Status != http.StatusOK:
 		return last.Answer(), nil //nolint:nilerr // the server has taken it
 	}
 	if n, ok := lengthOf(r); ok && n != d.Size {
 		e := errcode.Errorf(errcode.UploadIncomplete, "the server has %d bytes, %d were sent", n, d.Size)
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
 	}
+	if from > 0 {
+		if f := p.checkBeginning(ctx, c, d, min(from, upload.MaxAnswer)); f != nil {
+			return nil, f
+		}
+	}
 	return last.Answer(), nil
+}
+
+// checkBeginning compares the first n bytes of a resumed upload with the source, if the server sends
+// them. A server that has lost the partial file creates a new one that begins with zeros.
+func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodGet, URL: d.URL, Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
+	})
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient:
+		return f
+	case f != nil || !r.OK() || r.Header.Get("Content-Encoding") != "" || int64(len(r.Body)) < n:
+		return nil
+	}
+	same, f := d.StartsWith(ctx, r.Body[:n])
+	if f == nil && !same {
+		f = r.Failed(errcode.SessionLost, "the server has lost the beginning of the upload")
+	}
+	return f
 }
 
 // chunk sends the bytes from at to before end of the content in a PUT of their
