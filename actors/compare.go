@@ -93,7 +93,7 @@ func asDestination(info storage.ObjectInfo) current.Destination {
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
 // declared ones. It returns nil if the destination cannot be read, or no longer has the ETag.
 func (s *System) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	body, info, err := s.cfg.stores().Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
+	body, info, err := s.cfg.stores().For(ctx).Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
 	if err != nil {
 		return nil
 	}
@@ -169,7 +169,7 @@ func tellsSize(source *current.Source) bool {
 
 // describeSource makes one request and discards its body.
 func (s *System) describeSource(ctx context.Context, spec *request.Spec, req endpoint.Request) (Comparison, error) {
-	resp, err := s.cfg.stores().Source(spec).Open(ctx, req)
+	resp, err := s.cfg.stores().For(ctx).Source(spec).Open(ctx, req)
 	if err != nil {
 		return Comparison{}, err
 	}
@@ -178,7 +178,7 @@ func (s *System) describeSource(ctx context.Context, spec *request.Spec, req end
 		Validator: resp.Validator, Requested: endpoint.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
 	if locator.InStore(req.URL) {
-		info, err := s.cfg.stores().Of(spec, req.URL).Stat(ctx, places.Name(req.URL))
+		info, err := s.cfg.stores().For(ctx).Of(spec, req.URL).Stat(ctx, places.Name(req.URL))
 		if err != nil {
 			return Comparison{}, record.StoreError(err)
 		}

@@ -49,10 +49,12 @@ type Config struct {
 	// default.
 	Buffers *storage.BufferPool
 	// Uploads sends uploads; without it they fail.
-	Uploads job.Uploads
+	Uploads places.Uploads
 	Sealer  record.Sealer
 	// Access has the rules for what transfers and tasks may name; nil allows everything.
 	Access Access
+	// Callers replace Objects, Source and Uploads with those of single commands; nil on a service.
+	Callers places.Callers
 	// Resolver asks the resolvers of transfers; it may be nil.
 	Resolver job.Resolver
 	Meter    Meter
@@ -184,7 +186,7 @@ func (c *Config) setTimes() {
 
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
-	return places.Stores{Objects: c.Objects, Servers: c.Source, Buffers: c.Buffers}
+	return places.Stores{Objects: c.Objects, Servers: c.Source, Uploads: c.Uploads, Callers: c.Callers, Buffers: c.Buffers}
 }
 
 // retention returns how long records are kept. A brief node deletes expired records at once,

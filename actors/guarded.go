@@ -4,19 +4,49 @@ import (
 	"context"
 	"io"
 
-	"godwit/actors/job"
+	"godwit/actors/lease"
+	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/endpoint/upload"
+	"godwit/storage"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // guardCheck returns an error while other nodes may have taken over the work of this one.
 type guardCheck func(ctx context.Context, op, name string) error
 
+// guardStores returns stores that change nothing while the node may have lost its lease.
+func guardStores(guard *lease.Guard, s places.Stores) places.Stores {
+	objects := make(map[string]storage.ObjectStore, len(s.Objects))
+	for scheme, store := range s.Objects {
+		objects[scheme] = guard.Objects(store)
+	}
+	s.Objects, s.Uploads = objects, guardedUploads{s.Uploads, guard.Check}
+	if s.Callers != nil {
+		s.Callers = guardedCallers{s.Callers, guard}
+	}
+	return s
+}
+
+type guardedCallers struct {
+	next  places.Callers
+	guard *lease.Guard
+}
+
+func (c guardedCallers) OfRequest(ctx context.Context) places.Stores {
+	return guardStores(c.guard, c.next.OfRequest(ctx))
+}
+
+func (c guardedCallers) OfTransfer(spec *request.Spec) (places.Stores, bool) {
+	stores, found := c.next.OfTransfer(spec)
+	return guardStores(c.guard, stores), found
+}
+
 // guardedUploads refuses to open and delete sessions and to send content while the check fails,
 // because servers do not refuse a stale owner.
 type guardedUploads struct {
-	job.Uploads
+	places.Uploads
 	guard guardCheck
 }
 

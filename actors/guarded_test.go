@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"godwit/actors/job"
+	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/endpoint/upload"
 	"godwit/endpoint/webhook"
@@ -15,7 +15,7 @@ import (
 
 // counting counts the requests that are made.
 type counting struct {
-	job.Uploads
+	places.Uploads
 	requests int
 }
 

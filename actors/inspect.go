@@ -48,7 +48,7 @@ func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.V
 }
 
 func (s *System) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
-	answer, err := s.cfg.stores().Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
+	answer, err := s.cfg.stores().For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
 	if err != nil {
 		return Inspected{}, record.AsError(err)
 	}

@@ -51,12 +51,12 @@ func (s *System) serveTouch(_ context.Context, c *clusterpb.GetCall) (*clusterpb
 
 // Result describes the object at the destination of a download.
 func (s *System) Result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
-	return s.cfg.stores().Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
+	return s.cfg.stores().For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
 }
 
 // RemoveResult deletes the object at the destination of a download.
 func (s *System) RemoveResult(ctx context.Context, d *request.Spec) error {
-	if err := s.cfg.stores().Of(d, d.Destination).Delete(ctx, places.Name(d.Destination)); err != nil {
+	if err := s.cfg.stores().For(ctx).Of(d, d.Destination).Delete(ctx, places.Name(d.Destination)); err != nil {
 		return record.StoreError(err)
 	}
 	return nil

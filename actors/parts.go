@@ -77,7 +77,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 	return &shard.Config{
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand,
-			Records: s.records, Stores: cfg.stores(), Uploads: cfg.Uploads, Resolver: cfg.Resolver,
+			Records: s.records, Stores: cfg.stores(), Resolver: cfg.Resolver,
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
 			Died: func(ctx context.Context, node, incarnation string) bool {

@@ -14,7 +14,7 @@ import (
 // siteOf returns the S3 server of a new transfer. An existing transfer stays at its server, unless
 // the settings name another one.
 func (s *System) siteOf(ctx context.Context, spec *request.Spec) string {
-	site := s.cfg.stores().SiteOf(spec)
+	site := s.cfg.stores().For(ctx).SiteOf(spec)
 	if site == "" {
 		return ""
 	}

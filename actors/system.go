@@ -28,7 +28,6 @@ import (
 	"godwit/actors/spool"
 	"godwit/actors/watch"
 	recordpb "godwit/protos/godwit/record/v1"
-	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -134,16 +133,12 @@ func newSystem(cfg Config) *System {
 		OnChanged: cfg.OnSelfChanged, OnRenewed: func() { s.owners.Refresh() }, OnFailed: func(err error) { s.fail(record.AsError(err)) },
 	}
 	cfg.Records = guard.Records(cfg.Records)
-	objects := map[string]storage.ObjectStore{}
-	for scheme, store := range cfg.Objects {
-		objects[scheme] = guard.Objects(store)
-	}
-	cfg.Objects = objects
-	cfg.Uploads = guardedUploads{cfg.Uploads, guard.Check}
+	guarded := guardStores(guard, cfg.stores())
+	cfg.Objects, cfg.Uploads, cfg.Callers = guarded.Objects, guarded.Uploads, guarded.Callers
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check)
 	s.hub = watch.New(s.watching(cfg))
 	s.setRequests = requests.New(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
-	s.spool = &spool.Store{Objects: cfg.Objects, Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
+	s.spool = &spool.Store{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.owners, s.readers = cfg, &ownership.Directory{}, &fetch.Readers{}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
 	s.lists = lists.New(s.listsConfig())
@@ -297,7 +292,7 @@ func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64
 // its own result. A new transfer is completed by the result of the same request.
 func (s *System) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	there, err := s.cfg.stores().Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
+	there, err := s.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
 	if places.IsFree(err) {
 		return nil
 	}

@@ -40,8 +40,8 @@ func (s *System) watching(cfg Config) watch.Config {
 			return s.get(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
 		},
 		List: s.pages, Sealer: cfg.Sealer, Piece: s.piece,
-		Destination: func(spec *request.Spec) (storage.ObjectStore, string) {
-			return cfg.stores().Of(spec, spec.Destination), places.Name(spec.Destination)
+		Destination: func(ctx context.Context, spec *request.Spec) (storage.ObjectStore, string) {
+			return cfg.stores().For(ctx).Of(spec, spec.Destination), places.Name(spec.Destination)
 		},
 	}
 	if cfg.Peers != nil {

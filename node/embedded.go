@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"godwit/node/api"
+	"godwit/node/callers"
 	"godwit/node/config"
 	"godwit/storage"
 	"godwit/storage/recordlog"
@@ -33,8 +34,9 @@ const attachPause = 50 * time.Millisecond
 // continues what the one before left.
 const embeddedName = "local"
 
-// EmbedConfig says which data dir to share, and how the node in it works if
-// this process is the one to run it.
+// EmbedConfig says which data dir to share, and how the node in it works if this process is the one
+// to run it. Login, Netrc, SSH and the environment of this process apply to the transfers of this
+// attachment, whichever process runs the node.
 type EmbedConfig struct {
 	// DataDir holds state, key, lock and socket. Required.
 	DataDir string
@@ -47,6 +49,8 @@ type EmbedConfig struct {
 	// Login tells the user's login at a host that a mirror or redirect leads to; nil
 	// for none.
 	Login func(host string) (name, password string, ok bool)
+	// Netrc is the path of the file that Login reads.
+	Netrc string
 	// SSH is what the user has set up for ssh.
 	SSH SSH
 }
@@ -71,6 +75,11 @@ type Attachment struct {
 //
 // It waits, within ctx, for a node that is starting or ending.
 func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
+	settings, secrets := cfg.ownSettings()
+	return attachWith(ctx, cfg, settings, secrets)
+}
+
+func attachWith(ctx context.Context, cfg EmbedConfig, settings callers.Settings, secrets callers.Secrets) (*Attachment, error) {
 	full, err := config.Config{
 		Name: embeddedName, DataDir: cfg.DataDir, Version: cfg.Version, Logger: cfg.Logger,
 		Slots: cfg.Slots, MemoryBudget: cfg.MemoryBudget,
@@ -90,12 +99,12 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	for {
 		lock, err := tryLock(filepath.Join(full.DataDir, lockFile))
 		if err == nil {
-			return host(ctx, full, role{foreground: true, login: cfg.Login, ssh: cfg.SSH}, socket, lock)
+			return host(ctx, full, settings, secrets, socket, lock)
 		}
 		if !errors.Is(err, errLocked) {
 			return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
 		}
-		if a, err := join(ctx, socket); err == nil {
+		if a, err := join(ctx, socket, settings, secrets); err == nil {
 			return a, nil
 		}
 		select {
@@ -107,13 +116,16 @@ func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 }
 
 // host runs the node in this process. It takes over lock.
-func host(ctx context.Context, cfg config.Config, as role, socket string, lock io.Closer) (*Attachment, error) {
+func host(ctx context.Context, cfg config.Config, settings callers.Settings, secrets callers.Secrets, socket string, lock io.Closer) (*Attachment, error) {
 	listener, err := listenPrivate(socket)
 	if err != nil {
 		return nil, errors.Join(&config.Error{Key: "data-dir", Message: "cannot hold a socket; choose a folder on another file system, or with a shorter path", Err: err}, lock.Close())
 	}
-	as.listener = listener
-	n, err := newNode(cfg, as)
+	n, err := newNode(cfg, role{foreground: true, listener: listener})
+	if err != nil {
+		return nil, errors.Join(err, listener.Close(), lock.Close())
+	}
+	id, detach, err := n.callers.Attach(settings, secrets)
 	if err != nil {
 		return nil, errors.Join(err, listener.Close(), lock.Close())
 	}
@@ -123,9 +135,10 @@ func host(ctx context.Context, cfg config.Config, as role, socket string, lock i
 	// The node outlives the call, and ends by Close.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a := &Attachment{closed: make(chan struct{}), stop: stop, hosting: true}
-	a.client = &http.Client{Transport: &inProcess{Transport: socketTransport(socket), handler: n.server.Handler, ended: a.closed}}
+	a.client = &http.Client{Transport: asCaller{&inProcess{Transport: socketTransport(socket), handler: n.server.Handler, ended: a.closed}, id}}
 	go func() {
 		defer close(a.closed)
+		defer detach()
 		// The lock goes last: who gets it finds all records released.
 		a.err = errors.Join(n.Run(runCtx), lock.Close())
 	}()
@@ -167,45 +180,65 @@ func clearSpool(folder string) error {
 }
 
 // join uses the node of another process, if it is ready.
-func join(ctx context.Context, socket string) (*Attachment, error) {
+func join(ctx context.Context, socket string, settings callers.Settings, secrets callers.Secrets) (*Attachment, error) {
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	a := &Attachment{client: &http.Client{Transport: socketTransport(socket)}, closed: make(chan struct{}), stop: stop}
-	// Of this connection only its end is of interest.
-	stream, err := a.call(runCtx, api.AttachPath)
+	defer context.AfterFunc(ctx, stop)() // until it has joined
+	plain := socketTransport(socket)
+	a := &Attachment{client: &http.Client{Transport: plain}, closed: make(chan struct{}), stop: stop}
+	serve, err := a.introduce(runCtx, plain, settings, secrets)
 	if err == nil {
 		err = a.ready(ctx)
 	}
 	if err != nil {
 		stop()
+		plain.CloseIdleConnections()
 		return nil, err
 	}
 	go func() {
 		defer close(a.closed)
-		defer func() { _ = stream.Close() }()
-		_, _ = io.Copy(io.Discard, stream)
+		serve(runCtx)
 	}()
 	return a, nil
 }
 
+// introduce opens the connection that lasts as long as ctx and the node, and sends the settings of
+// this process. The function that it returns serves the connection until it ends.
+func (a *Attachment) introduce(ctx context.Context, plain transport, settings callers.Settings, secrets callers.Secrets) (func(context.Context), error) {
+	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {callers.Protocol}})
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _ = stream.Close() })
+	conn, upgraded := stream.(io.ReadWriter)
+	if !upgraded {
+		a.client.Transport = toEarlierVersion{plain}
+		return func(context.Context) { _, _ = io.Copy(io.Discard, stream) }, nil
+	}
+	id, serve, err := callers.Introduce(conn, settings, secrets)
+	a.client.Transport = asCaller{plain, id}
+	return serve, err
+}
+
 // ready fails unless the node serves.
 func (a *Attachment) ready(ctx context.Context) error {
-	body, err := a.call(ctx, "/readyz")
+	body, err := a.call(ctx, "/readyz", http.Header{})
 	if err != nil {
 		return err
 	}
 	return body.Close()
 }
 
-func (a *Attachment) call(ctx context.Context, path string) (io.ReadCloser, error) {
+func (a *Attachment) call(ctx context.Context, path string, header http.Header) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, AttachedURL+path, nil)
 	if err != nil {
 		return nil, err
 	}
+	req.Header = header
 	resp, err := a.client.Do(req)
 	if err != nil {
 		return nil, err
 	}
-	if resp.StatusCode != http.StatusOK {
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusSwitchingProtocols {
 		return nil, errors.Join(errStarting, resp.Body.Close())
 	}
 	return resp.Body, nil

@@ -24,6 +24,7 @@ import (
 	"godwit/endpoint/network"
 	"godwit/endpoint/webhook"
 	"godwit/node/access"
+	"godwit/node/callers"
 	"godwit/node/config"
 	"godwit/node/gate"
 	"godwit/node/metrics"
@@ -34,6 +35,7 @@ import (
 	"godwit/node/tlsconfig"
 	"godwit/node/warm"
 	"godwit/storage"
+	"godwit/storage/dir"
 	"godwit/transfer/errcode"
 )
 
@@ -60,11 +62,14 @@ type Node struct {
 	engine      *engine
 	access      access.Rules
 	objects     map[string]storage.ObjectStore
+	fileStore   *dir.Objects
 	buffers     *storage.BufferPool
 	source      *sources
 	webhooks    *webhook.Client
 	taskActions taskActions
 	links       *bandwidth.Links
+	// callers are the commands that share the node; nil for a service.
+	callers *callers.Registry
 	// warm keeps warm sets; nil for the node of a person, which is soon gone.
 	warm      *warm.Manager
 	shortages *shortage.Watcher
@@ -90,9 +95,6 @@ type role struct {
 	// foreground is the node of a person at a terminal, who may reach with it
 	// what that person may reach anyway.
 	foreground bool
-	// login is that person's at a host, nil for none.
-	login func(host string) (name, password string, ok bool)
-	ssh   SSH
 	// lock is released when everything else has ended; nil if it is not ours.
 	lock io.Closer
 }
@@ -132,7 +134,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 	n.links.Set(limits)
 	n.shortages = shortage.New(cfg, n.links.Recheck)
 	n.traces = otlp.Open(cfg.Name, cfg.Version, cfg.Logger)
-	for _, open := range []func() error{n.openSecrets, n.openStores, n.openSource, n.openTaskActions, n.openAPI} {
+	for _, open := range []func() error{n.openSecrets, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAPI} {
 		if err := open(); err != nil {
 			n.traces.Close()
 			return nil, err
@@ -190,13 +192,13 @@ func (n *Node) openSource() error {
 		n.access.Policy = egress.ServerPolicy(allow, n.self())
 	}
 	config := network.Config{
-		Policy: n.access.Policy, Network: n.cfg.Network(), Login: n.role.login, UserAgent: "godwit/" + n.cfg.Version,
+		Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version,
 	}
 	routes, err := network.New(config)
 	if err != nil {
 		return err
 	}
-	ssh := n.role.ssh
+	var ssh SSH
 	if !n.role.foreground {
 		ssh.KnownHosts = []string{n.cfg.KnownHosts}
 	}
@@ -318,6 +320,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if n.role.foreground {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
+		cfg.Callers = n.callers
 	}
 	if n.warm != nil {
 		cfg.OnRecordChanged = n.warm.Notify

@@ -45,7 +45,9 @@ func (n *Node) openAPI() error {
 		Attach:        n.role.foreground,
 		Logger:        n.cfg.Logger,
 	}
-	if !n.role.foreground {
+	if n.role.foreground {
+		cfg.Engine = n.callers.Engine(n.engine)
+	} else {
 		n.warm = warm.New()
 		cfg.Warm = n.warm
 		if !n.cfg.NoUI {
@@ -61,6 +63,9 @@ func (n *Node) openAPI() error {
 		HTTP2:             &http.HTTP2Config{SendPingTimeout: pingAfter},
 		BaseContext:       func(net.Listener) context.Context { return panics.WithLogger(context.Background(), n.cfg.Logger) },
 		ErrorLog:          slog.NewLogLogger(n.cfg.Logger.Handler(), slog.LevelDebug),
+	}
+	if n.role.foreground {
+		n.server.Handler = n.callers.Handler(n.server.Handler, n.closing)
 	}
 	n.server.Protocols.SetHTTP1(true)
 	if n.cert == nil {

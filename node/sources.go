@@ -4,27 +4,20 @@ import (
 	"context"
 	"strings"
 
-	"godwit/actors/job"
+	"godwit/actors/places"
 	"godwit/endpoint"
 	"godwit/endpoint/ftp"
 	"godwit/endpoint/network"
 	"godwit/endpoint/sftp"
 	"godwit/endpoint/upload"
 	"godwit/endpoint/upload/protocol"
+	"godwit/node/callers"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
 
 // SSH is what a person has set up for ssh, and what a service is given for SFTP.
-type SSH struct {
-	// User is who logs in where a URL names nobody.
-	User string
-	// KnownHosts are files with the host keys that are trusted, Keys files with private
-	// keys. Those that do not exist are left out.
-	KnownHosts, Keys []string
-	// Agent is the socket of an agent, "" for none.
-	Agent string
-}
+type SSH = callers.SSH
 
 // sources reads from and writes to servers, each with the client of its URL's scheme.
 type sources struct {
@@ -54,7 +47,7 @@ func (s *sources) Open(ctx context.Context, req endpoint.Request) (*endpoint.Res
 }
 
 // uploader is the client that an upload needs.
-func (s *sources) uploader(u *upload.Upload) job.Uploads {
+func (s *sources) uploader(u *upload.Upload) places.Uploads {
 	if p := u.Session.Protocol; p == remote.ProtocolSFTP || p == "" && strings.HasPrefix(u.URL, "sftp:") {
 		return s.sftp
 	}

@@ -16,7 +16,11 @@ func (n *Node) openStores() (err error) {
 	}
 	n.buffers = storage.NewBufferPool(int64(n.cfg.MemoryBudget))
 	n.metrics.Use(n.cfg.Slots, n.buffers, append([]string{n.cfg.DataDir}, n.cfg.FileRoots...))
-	objects, err := n.state.OpenObjects(n.buffers)
+	open := n.state.OpenObjects
+	if n.role.foreground {
+		open = openWaitingS3 // each command brings its own settings
+	}
+	objects, err := open(n.buffers)
 	if err != nil {
 		return err
 	}
@@ -47,6 +51,6 @@ func (n *Node) openFiles() error {
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}
-	n.objects["file"] = files
+	n.objects["file"], n.fileStore = files, files
 	return nil
 }

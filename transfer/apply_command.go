@@ -61,6 +61,12 @@ func (s *State) held() bool {
 	return s.WaitReason == "" && slices.Contains(s.Pauses, PauseSystemPolicy)
 }
 
+// HasLeftovers reports whether a transfer that has ended may still have something at its destination
+// that must be removed with it.
+func (s *State) HasLeftovers() bool {
+	return len(s.Garbage) > 0 || s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != "")
+}
+
 // addPause adds a reason, and reports whether it is new.
 func (m *machine) addPause(r PauseReason) bool {
 	if slices.Contains(m.Pauses, r) {

@@ -14,10 +14,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/scope"
-	"godwit/actors/send"
-	"godwit/endpoint/upload"
 	"godwit/transfer"
-	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -32,7 +29,6 @@ type Config struct {
 	OnDemand bool
 	Records  *record.Store
 	Stores   places.Stores
-	Uploads  Uploads
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter
@@ -77,12 +73,6 @@ type Config struct {
 	Spooled func(spec *request.Spec) bool
 	// DropTimeout is the timeout for removing such a source.
 	DropTimeout time.Duration
-}
-
-// Uploads sends content to servers, and deletes uploads there. *protocol.Client is one.
-type Uploads interface {
-	send.Uploader
-	Discard(ctx context.Context, u *upload.Upload, url string) *errcode.Error
 }
 
 // Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and

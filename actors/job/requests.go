@@ -9,6 +9,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 )
 
 // Requests of users, and the answer to the request for a slot.
@@ -59,8 +60,13 @@ func (t *job) useSlot(ctx actor.Context) {
 }
 
 func (t *job) command(ctx actor.Context, msg *message.Command, sender *actor.PID) {
-	err := record.StaleETag(t.ID)
-	if msg.ETag == "" || msg.ETag == t.etag() {
+	var err *errcode.Error
+	switch purge, _ := msg.Event.(transfer.Purge); {
+	case msg.ETag != "" && msg.ETag != t.etag():
+		err = record.StaleETag(t.ID)
+	case !purge.EndedBefore.IsZero() && t.state.HasLeftovers() && t.cfg.Stores.LacksCredentials(&t.state.Spec):
+		err = errcode.Errorf(errcode.State, "an expired transfer stays until a command with its settings can remove what it has stored")
+	default:
 		err = t.apply(ctx, msg.Event)
 	}
 	if _, retry := msg.Event.(transfer.Retry); retry && err != nil {

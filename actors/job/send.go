@@ -69,7 +69,7 @@ func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context
 	t.useLinks()
 	run, reporter := t.run, t.Reporter(ctx)
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
-	sender := send.NewSender(t.cfg.Uploads, run, t.content(run), t.upload(), report)
+	sender := send.NewSender(t.cfg.Stores.UploadsOf(&t.state.Spec), run, t.content(run), t.upload(), report)
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
@@ -107,12 +107,12 @@ func (t *job) upload() upload.Upload {
 
 // discard returns a function that deletes an upload on the server.
 func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
-	u := t.upload()
+	u, uploads := t.upload(), t.cfg.Stores.UploadsOf(&t.state.Spec)
 	u.Session = remote.Session{Protocol: remote.Protocol(e.Upload.Name), URL: e.Upload.ID}
 	return func(c context.Context) *errcode.Error {
 		c, cancel := context.WithTimeout(c, discardTimeout)
 		defer cancel()
-		return t.cfg.Uploads.Discard(c, &u, e.Upload.ID)
+		return uploads.Discard(c, &u, e.Upload.ID)
 	}
 }
 

@@ -37,7 +37,7 @@ func (l *Lists) listHere(ctx context.Context, q listing.Query) (part, error) {
 		}
 		out.shards = listed.Shards
 		for i, snap := range snaps {
-			if snap == nil || !l.matchesSpec(&q, &snap.State.Spec) {
+			if snap == nil || !l.matchesSpec(ctx, &q, &snap.State.Spec) {
 				continue
 			}
 			out.snapshots = append(out.snapshots, snap)
@@ -107,8 +107,8 @@ func (l *Lists) recorded(ctx context.Context, e *listing.Entry) *record.Snapshot
 }
 
 // matchesSpec checks the conditions that an entry has no fields for.
-func (l *Lists) matchesSpec(q *listing.Query, spec *request.Spec) bool {
-	return q.Destination == "" || !places.IsOtherServer(spec.Site, l.cfg.Stores.SiteOf(spec))
+func (l *Lists) matchesSpec(ctx context.Context, q *listing.Query, spec *request.Spec) bool {
+	return q.Destination == "" || !places.IsOtherServer(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
 }
 
 // ServeList answers a request from another node.

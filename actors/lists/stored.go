@@ -41,7 +41,7 @@ func (l *Lists) listStored(ctx context.Context, shards []int, q listing.Query) (
 					}
 					return err
 				}
-				if e := listing.EntryOf(&snap.State); e.Follows(&q) && e.Matches(&q) && l.matchesSpec(&q, &snap.State.Spec) {
+				if e := listing.EntryOf(&snap.State); e.Follows(&q) && e.Matches(&q) && l.matchesSpec(ctx, &q, &snap.State.Spec) {
 					found[i] = snap
 				}
 				return nil

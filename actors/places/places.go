@@ -15,6 +15,9 @@ import (
 type Stores struct {
 	Objects map[string]storage.ObjectStore
 	Servers fetch.Opener
+	Uploads Uploads
+	// Callers replace the fields above on a node that commands share; nil on a service.
+	Callers Callers
 	// Buffers is the memory for content in flight.
 	Buffers *storage.BufferPool
 }
@@ -51,11 +54,7 @@ func Traits(store storage.ObjectStore) transfer.Traits {
 
 // SiteOf returns the S3 server of a new transfer, "" if it uses none.
 func (s Stores) SiteOf(spec *request.Spec) string {
-	places := []string{spec.Destination, spec.Source, spec.BodySource, spec.ContinueFrom}
-	for _, part := range spec.Outgoing.Form.Parts {
-		places = append(places, part.Source)
-	}
-	for _, place := range places {
+	for _, place := range urlsOf(spec) {
 		if sited, ok := s.Objects[Scheme(place)].(storage.Sited); ok {
 			return sited.Site()
 		}
@@ -66,7 +65,7 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 // Of returns the store for a URL of a transfer, nil if there is none. For S3 it is the server
 // where the transfer was created, whatever the current settings say.
 func (s Stores) Of(spec *request.Spec, place string) storage.ObjectStore {
-	store := s.Objects[Scheme(place)]
+	store := s.forTransfer(spec).Objects[Scheme(place)]
 	if sited, ok := store.(storage.Sited); ok && spec.Site != "" {
 		return sited.At(spec.Site)
 	}

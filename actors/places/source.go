@@ -26,7 +26,7 @@ import (
 // Source returns the source of a download.
 func (s Stores) Source(spec *request.Spec) fetch.Opener {
 	if !locator.InStore(spec.Source) {
-		return s.Servers
+		return s.forTransfer(spec).Servers
 	}
 	return storedSource{s.Of(spec, spec.Source)}
 }

@@ -21,6 +21,7 @@ func SameSpec(a, b *request.Spec) bool {
 		// Commands add these from the environment, which earlier versions did not.
 		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
 	}
+	there.Settings = a.Settings
 	return proto.Equal(encodeSpec(nil, a), encodeSpec(nil, &there)) && proto.Equal(secretOfSpec(a), secretOfSpec(&there))
 }
 

@@ -88,6 +88,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.BodySource, b.BodyPin = s.BodySource, encodePin(s.BodyPin)
 	b.ContinueFrom, b.Site = s.ContinueFrom, s.Site
 	b.Previous = s.Previous
+	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
 	b.WhileAttached = s.WhileAttached
@@ -222,6 +223,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		ContinueFrom:  b.GetContinueFrom(),
 		Previous:      b.GetPrevious(),
 		Site:          b.GetSite(),
+		Settings:      request.Fingerprint{Local: b.GetLocalSettings(), Identity: b.GetIdentitySettings()},
 		ObjectHeaders: decodeHeaders(secret.GetObjectHeaders()),
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
 		Notifications: decodeNotifications(b.GetNotifications()),

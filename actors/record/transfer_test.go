@@ -81,6 +81,7 @@ var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 		Resolver:     request.Webhook{URL: anyWord.Draw(t, "resolver"), Secret: anyWord.Draw(t, "resolver secret")},
 		BodySource:   anyWord.Draw(t, "body source"),
 		ContinueFrom: anyWord.Draw(t, "continue from"),
+		Settings:     request.Fingerprint{Local: anyWord.Draw(t, "local"), Identity: anyWord.Draw(t, "identity")},
 		Site:         anyWord.Draw(t, "site"), ObjectHeaders: anyHeaders.Draw(t, "object headers"),
 		BodyPin:      request.Pin{ETag: anyWord.Draw(t, "pin"), Size: rapid.Int64().Draw(t, "pin size"), Modified: anyTime.Draw(t, "pin time")},
 		AttentionTTL: anyWait.Draw(t, "attention"),

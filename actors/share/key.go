@@ -34,7 +34,11 @@ func keyOf(s *transfer.State) []byte {
 	network.FirstByteTimeout = 0
 	// Transfers that found changed content or a wrong checksum share only among themselves.
 	headers := append([]remote.Header{}, spec.Headers...) // a record has nil in place of none
-	text, err := json.Marshal([]any{spec.Source, headers, network, s.Changes})
+	fields := []any{spec.Source, headers, network, s.Changes}
+	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
+		fields = append(fields, spec.Settings.Local)
+	}
+	text, err := json.Marshal(fields)
 	if err != nil {
 		panic(err) // strings can always be encoded
 	}

@@ -20,8 +20,7 @@ import (
 // Store stores content for uploads, and checks the sources of new transfers. It is safe for
 // concurrent use.
 type Store struct {
-	// Objects are the stores by URL scheme.
-	Objects map[string]storage.ObjectStore
+	Stores places.Stores
 	// Folder is the URL of the folder for spooled content, with a slash at its end; "" if this
 	// node stores none.
 	Folder string
@@ -38,7 +37,7 @@ type Store struct {
 // folder, with net.reset if r fails, and with errors of the store.
 func (s *Store) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	folder := s.Folder
-	store := s.Objects[places.Scheme(folder)]
+	store := s.Stores.For(ctx).Objects[places.Scheme(folder)]
 	if folder == "" || store == nil {
 		return "", 0, &errcode.Error{
 			Code: errcode.Field, Op: "spool", Message: "this node keeps no content that is to be sent; give the place of a source instead",

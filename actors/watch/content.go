@@ -46,7 +46,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			e.Message = "an upload has no content of its own; what it sends lies at its source"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
-			store, name := h.cfg.Destination(&state.Spec)
+			store, name := h.cfg.Destination(ctx, &state.Spec)
 			info, err := store.Stat(ctx, name)
 			if err != nil {
 				return content, record.AsError(err)

@@ -74,7 +74,7 @@ func changedContent(id string) *errcode.Error {
 }
 
 func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
-	store, name := h.cfg.Destination(&state.Spec)
+	store, name := h.cfg.Destination(ctx, &state.Spec)
 	body, info, err := store.Open(ctx, name, offset)
 	if err == nil {
 		return body, info, nil
@@ -260,7 +260,7 @@ func (r *stream) openPartial(s *transfer.State) error {
 	if end <= r.Offset || s.Gen.Upload == (transfer.UploadRef{}) || s.Gen.Mixed {
 		return nil // the digest of joined answers must be checked first
 	}
-	store, _ := r.hub.cfg.Destination(&s.Spec)
+	store, _ := r.hub.cfg.Destination(r.ctx, &s.Spec)
 	body, err := store.ReadBack(r.ctx, storage.Upload(s.Gen.Upload), end)
 	switch kind := storage.KindOf(err); {
 	case kind == storage.ErrUnsupported || kind == storage.ErrNoUpload:

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"fmt"
 	"net/url"
 	"path"
 	"path/filepath"
@@ -78,7 +77,7 @@ func (s StateStore) OpenObjects(pool *storage.BufferPool) (*s3.Objects, error) {
 		objects, err = s3.OpenObjects(cfg)
 	}
 	if err != nil && s.Dir != "" {
-		return s3.Unusable(pool, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err)), nil
+		return s3.Unusable(pool, err), nil
 	}
 	return objects, err
 }

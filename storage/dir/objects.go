@@ -36,8 +36,8 @@ type Objects struct {
 	buffers *storage.BufferPool
 	syncs   *dirSync
 	folders *folders
-	// mode is the mode of new files after the process's umask.
-	mode fs.FileMode
+	// umask applies to new files and folders. The system applies ownUmask, that of the process.
+	umask, ownUmask fs.FileMode
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
 	noXattr bool
@@ -60,8 +60,20 @@ func OpenObjects(cfg Config) (*Objects, error) {
 		}
 		_ = r.Close()
 	}
-	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), mode: newFileMode &^ umask()}, nil
+	mask := Umask()
+	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
 }
+
+// WithUmask returns the same store with another mask for new files and folders than that of the
+// process.
+func (o *Objects) WithUmask(mask fs.FileMode) *Objects {
+	other := *o
+	other.umask = mask
+	return &other
+}
+
+// withheld returns the permissions of mode that the system does not give to what this process creates.
+func (o *Objects) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
 
 // Limits implements [storage.ObjectStore].
 func (o *Objects) Limits() storage.Limits {

@@ -107,12 +107,24 @@ func (o *Objects) rootOf(folder string) string {
 	return found
 }
 
+func (o *Objects) makeFolder(top *os.Root, path string) error {
+	mode := newFolderMode &^ o.umask
+	if err := top.Mkdir(path, mode); err != nil || o.withheld(mode) == 0 {
+		return err
+	}
+	info, err := top.Stat(path) // for an inherited setgid bit
+	if err != nil {
+		return err
+	}
+	return top.Chmod(path, info.Mode()|mode)
+}
+
 // makeFolders creates the folders of a path below top, and syncs the parent of each.
 func (o *Objects) makeFolders(top *os.Root, path string) error {
 	done := "."
 	for _, name := range strings.Split(filepath.ToSlash(path), "/") {
 		next := filepath.Join(done, name)
-		err := top.Mkdir(next, newFolderMode)
+		err := o.makeFolder(top, next)
 		if err == nil {
 			err = o.syncs.Sync(filepath.Join(top.Name(), done))
 		}

@@ -196,9 +196,9 @@ func (c *completion) trim(size int64) error {
 func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
 	const owner = 0o700
 	if replaced == nil {
-		return c.o.mode
+		return newFileMode &^ c.o.umask
 	}
-	return c.o.mode & (replaced.Mode().Perm() | owner)
+	return newFileMode &^ c.o.umask & (replaced.Mode().Perm() | owner)
 }
 
 // setMetadata sets the token and times of the finished object. The attribute with the journal

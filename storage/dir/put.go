@@ -103,6 +103,11 @@ func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
 		return err
 	}
 	c.file = file
+	if c.o.withheld(mode) != 0 {
+		if err := file.Chmod(mode); err != nil {
+			return err
+		}
+	}
 	if _, err := file.Write(content); err != nil {
 		return err
 	}

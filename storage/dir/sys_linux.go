@@ -132,8 +132,8 @@ func identity(info fs.FileInfo) (inode uint64, changed int64) {
 	return 0, 0
 }
 
-// umask returns the mask of this process without changing it; 022 if it cannot be read.
-func umask() fs.FileMode {
+// Umask returns the mask of this process without changing it; 022 if it cannot be read.
+func Umask() fs.FileMode {
 	const usual = 0o022
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {

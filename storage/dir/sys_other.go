@@ -41,5 +41,5 @@ func isUnlinked(fs.FileInfo) bool { return false }
 // identity knows nothing beyond size and modification time.
 func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
 
-// umask is the usual one.
-func umask() fs.FileMode { return 0o022 }
+// Umask returns the usual mask.
+func Umask() fs.FileMode { return 0o022 }

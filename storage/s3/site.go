@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -55,8 +56,9 @@ func (s *Objects) At(site string) storage.ObjectStore {
 	return known.(*Objects)
 }
 
-// Unusable returns a store whose requests all fail with err.
+// Unusable returns a store whose requests all fail because of err, an error in the settings.
 func Unusable(pool *storage.BufferPool, err error) *Objects {
+	err = fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err)
 	objects, openErr := OpenObjects(Config{
 		Pool: pool, Keys: Keys{ID: "none", Secret: "none"},
 		WrapTransport: func(http.RoundTripper) http.RoundTripper {

@@ -75,6 +75,9 @@ type Spec struct {
 	// Site names the server of its places in S3, as the store does; "" for none, and in
 	// records of earlier versions.
 	Site string
+	// Settings identifies the settings of the command that created the transfer. It is zero on a
+	// service and in records of earlier versions.
+	Settings Fingerprint
 	// SHA256 is the declared digest in lower-case hex, or "".
 	SHA256 string
 	// Declared is the declared digest in another algorithm.
@@ -182,3 +185,10 @@ type Notification struct {
 
 // DefaultRetries is used when a Spec does not say how often to retry.
 const DefaultRetries = 10
+
+// Fingerprint has hashes of the settings of a command.
+type Fingerprint struct {
+	// Local covers the settings that concern every transfer, Identity those that select its
+	// credentials for S3 and SFTP. Identity is "" if the transfer uses neither.
+	Local, Identity string
+}

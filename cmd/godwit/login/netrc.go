@@ -18,14 +18,18 @@ import (
 // Netrc is the text of a file that names logins for hosts.
 type Netrc string
 
-// ReadNetrc reads the file that names logins for hosts: $NETRC, or .netrc in the
-// home folder. Most downloads need no login, so that one that cannot be read is
+// NetrcPath returns the path of the file with logins for hosts: $NETRC, or .netrc in the home folder.
+func NetrcPath(a *cli.App) string {
+	if path, _ := a.Lookup("NETRC"); path != "" {
+		return path
+	}
+	return filepath.Join(config.HomeFolder(a.Lookup), ".netrc")
+}
+
+// ReadNetrc reads the file at [NetrcPath]. Most downloads need no login, so that one that cannot be read is
 // only worth a warning.
 func ReadNetrc(a *cli.App) Netrc {
-	path, _ := a.Lookup("NETRC")
-	if path == "" {
-		path = filepath.Join(config.HomeFolder(a.Lookup), ".netrc")
-	}
+	path := NetrcPath(a)
 	content, err := os.ReadFile(path)
 	if err == nil {
 		content, err = textfile.Decode(content)

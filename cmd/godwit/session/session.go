@@ -121,7 +121,7 @@ type onlyWriter struct{ io.Writer }
 func joinDataDir(ctx context.Context, a *cli.App, dataDir string, log *slog.Logger) (attachment, error) {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	return node.Attach(ctx, node.EmbedConfig{
-		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a),
+		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a), Netrc: login.NetrcPath(a),
 		Login: func(host string) (name, password string, ok bool) {
 			// The default login is only for hosts that the user names.
 			return strings.Cut(netrc().Login(host, false), ":")

@@ -1279,6 +1279,10 @@ type Spec struct {
 	// Runs only while a client follows it.
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
+	// Hashes of the settings of the command that created the transfer: of those that concern every
+	// transfer, and of those that select its credentials for S3 and SFTP.
+	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
+	IdentitySettings string `protobuf:"bytes,37,opt,name=identity_settings,json=identitySettings,proto3" json:"identity_settings,omitempty"`
 	// The location of the previous version, if that is not the destination.
 	Previous      string `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1537,6 +1541,20 @@ func (x *Spec) GetNoShare() bool {
 		return x.NoShare
 	}
 	return false
+}
+
+func (x *Spec) GetLocalSettings() string {
+	if x != nil {
+		return x.LocalSettings
+	}
+	return ""
+}
+
+func (x *Spec) GetIdentitySettings() string {
+	if x != nil {
+		return x.IdentitySettings
+	}
+	return ""
 }
 
 func (x *Spec) GetPrevious() string {
@@ -4627,7 +4645,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xd2\t\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xa6\n" +
+	"\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -4666,7 +4685,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"start_time\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
 	"\vtraceparent\x18\x1e \x01(\tR\vtraceparent\x12%\n" +
 	"\x0ewhile_attached\x18\x1f \x01(\bR\rwhileAttached\x12\x19\n" +
-	"\bno_share\x18  \x01(\bR\anoShare\x12\x1a\n" +
+	"\bno_share\x18  \x01(\bR\anoShare\x12%\n" +
+	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +
+	"\x11identity_settings\x18% \x01(\tR\x10identitySettings\x12\x1a\n" +
 	"\bprevious\x18( \x01(\tR\bprevious\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -1,0 +1,134 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+
+	"godwit/actors/places"
+	"godwit/endpoint/network"
+	"godwit/node/callers"
+	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage"
+	"godwit/storage/dir"
+	"godwit/storage/s3"
+	"godwit/storage/s3/aws"
+)
+
+// ownSettings returns the settings and the secrets of the command in this process.
+func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
+	s := callers.Settings{
+		SSH:   SSH{User: cfg.SSH.User, Agent: callers.Absolute(cfg.SSH.Agent)},
+		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(),
+	}
+	for _, path := range cfg.SSH.KnownHosts {
+		s.SSH.KnownHosts = append(s.SSH.KnownHosts, callers.Absolute(path))
+	}
+	for _, path := range cfg.SSH.Keys {
+		s.SSH.Keys = append(s.SSH.Keys, callers.Absolute(path))
+	}
+	var err error
+	if s.AWS, err = aws.LoadSettings(); err != nil {
+		s.AWSError = err.Error()
+	}
+	return s, callers.Secrets{Credentials: aws.Find, Login: cfg.Login}
+}
+
+// openCallers prepares a foreground node for its commands. The node's own stores and clients have
+// no credentials.
+func (n *Node) openCallers() error {
+	if n.role.foreground {
+		n.callers = callers.NewRegistry(n.openCaller, places.Stores{Objects: n.objects, Servers: n.source, Uploads: n.source, Buffers: n.buffers})
+	}
+	return nil
+}
+
+// openCaller is the [callers.Opener] of a foreground node.
+func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (places.Stores, func(), error) {
+	config := n.source.routes.Config()
+	config.RootCAs, config.Login = settings.Trust.Roots(), secrets.Login
+	routes, err := network.New(config)
+	if err != nil {
+		return places.Stores{}, nil, err
+	}
+	var objects *s3.Objects
+	cfg, err := s3.Config{Pool: n.buffers}.WithSettings(settings.AWS, secrets.Credentials)
+	if settings.AWSError != "" {
+		err = errors.New(settings.AWSError)
+	}
+	if cfg.RootCAs == nil {
+		cfg.RootCAs = config.RootCAs
+	}
+	if err == nil {
+		objects, err = s3.OpenObjects(cfg)
+	}
+	if err != nil {
+		objects = s3.Unusable(n.buffers, err)
+	}
+	source := newSources(routes, settings.SSH)
+	return places.Stores{
+		Objects: map[string]storage.ObjectStore{"s3": objects, "file": n.fileStore.WithUmask(settings.Umask)},
+		Servers: source, Uploads: source, Buffers: n.buffers,
+	}, source.Close, nil
+}
+
+// openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer
+// waits for its command.
+func openWaitingS3(pool *storage.BufferPool) (*s3.Objects, error) {
+	cfg, err := s3.Config{Pool: pool}.WithSettings(aws.Settings{}, func(context.Context, aws.Server) (aws.Credentials, error) {
+		return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the settings of this transfer; run its command again", Temporary: true}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s3.OpenObjects(cfg)
+}
+
+// transport is an [http.RoundTripper] that keeps connections.
+type transport interface {
+	http.RoundTripper
+	CloseIdleConnections()
+}
+
+// asCaller names a command in its requests.
+type asCaller struct {
+	transport
+	id string
+}
+
+// RoundTrip implements [http.RoundTripper].
+func (t asCaller) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set(callers.Header, t.id)
+	return t.transport.RoundTrip(r)
+}
+
+// toEarlierVersion sends requests to a node that would use its own settings for them. It refuses
+// those that name S3 or SFTP.
+type toEarlierVersion struct{ transport }
+
+// RoundTrip implements [http.RoundTripper].
+func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !slices.Contains([]string{
+		godwitv1connect.TransferServiceCreateTransferProcedure, godwitv1connect.TransferServiceCreateTransfersProcedure,
+		godwitv1connect.TransferServiceInspectSourceProcedure,
+	}, r.URL.Path) {
+		return t.transport.RoundTrip(r)
+	}
+	body, err := io.ReadAll(r.Body)
+	if err = errors.Join(err, r.Body.Close()); err != nil {
+		return nil, err
+	}
+	if bytes.Contains(body, []byte("s3://")) || bytes.Contains(body, []byte("sftp://")) {
+		refusal := &recorder{header: http.Header{"Content-Type": {"application/json"}}, status: http.StatusBadRequest}
+		err := json.NewEncoder(refusal).Encode(map[string]string{"code": "failed_precondition", "message": callers.OtherVersion})
+		return refusal.response(r), err
+	}
+	r = r.Clone(r.Context())
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	return t.transport.RoundTrip(r)
+}

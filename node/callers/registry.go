@@ -1,0 +1,152 @@
+package callers
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"sync"
+
+	"godwit/actors/places"
+	"godwit/transfer/request"
+)
+
+// Opener makes the stores and clients for the settings of a command. The returned function closes
+// their idle connections.
+type Opener func(Settings, Secrets) (places.Stores, func(), error)
+
+// Registry knows the commands of a node and the transfers that each works on. It implements
+// [places.Callers] and is safe for concurrent use.
+type Registry struct {
+	open Opener
+	// nobody has no credentials of any command.
+	nobody places.Stores
+
+	mu       sync.Mutex // guards the fields below
+	attached map[string]*caller
+	// workers are the commands that have worked on a transfer, by its ID, in order of precedence.
+	workers map[string][]*caller
+}
+
+type caller struct {
+	id       string
+	settings Settings
+	stores   places.Stores
+}
+
+// NewRegistry returns a Registry without commands. Nobody are the stores for work that no command is
+// present for.
+func NewRegistry(open Opener, nobody places.Stores) *Registry {
+	return &Registry{open: open, nobody: nobody, attached: map[string]*caller{}, workers: map[string][]*caller{}}
+}
+
+// Attach adds a command and returns the value of [Header] for its requests, and a function to call
+// when the command has ended.
+func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach func(), err error) {
+	stores, closeIdle, err := r.open(settings, secrets)
+	if err != nil {
+		return "", nil, err
+	}
+	id = rand.Text()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.attached[id] = &caller{id: id, settings: settings, stores: stores}
+	return id, func() {
+		r.mu.Lock()
+		delete(r.attached, id)
+		r.mu.Unlock()
+		closeIdle()
+	}, nil
+}
+
+type callerKey struct{}
+
+// withCaller returns the context for a request of a command.
+func (r *Registry) withCaller(ctx context.Context, id string) context.Context {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return context.WithValue(ctx, callerKey{}, r.attached[id])
+}
+
+// callerOf returns the command that made a request, or nil.
+func callerOf(ctx context.Context) *caller {
+	c, _ := ctx.Value(callerKey{}).(*caller)
+	return c
+}
+
+// OfRequest implements [places.Callers].
+func (r *Registry) OfRequest(ctx context.Context) places.Stores {
+	if c := callerOf(ctx); c != nil {
+		return c.stores
+	}
+	return r.nobody
+}
+
+// OfTransfer implements [places.Callers]. In order of precedence the stores are those of a running
+// command that works on the transfer, of a running command with the settings that the transfer was
+// created with, and of a command that worked on it until it ended.
+func (r *Registry) OfTransfer(spec *request.Spec) (stores places.Stores, found bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// A stranger is among the workers while its request for the same ID is being refused.
+	workers := slices.DeleteFunc(slices.Clone(r.workers[spec.ID]), func(c *caller) bool { return c.isStranger(spec) })
+	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
+		return workers[i].stores, true
+	}
+	var fallback *caller
+	for _, c := range r.attached {
+		switch f := c.settings.fingerprint(spec); {
+		case f == spec.Settings:
+			return c.stores, true
+		case f.Identity != "" && f.Identity == spec.Settings.Identity:
+			fallback = c
+		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record of an earlier version
+			fallback = c
+		}
+	}
+	switch {
+	case len(workers) > 0:
+		return workers[0].stores, true
+	case fallback != nil:
+		return fallback.stores, true
+	}
+	return r.nobody, false
+}
+
+// isAttached must be called with mu held.
+func (r *Registry) isAttached(c *caller) bool { return r.attached[c.id] == c }
+
+func (c *caller) namesOtherServer(spec *request.Spec) bool {
+	return places.IsOtherServer(spec.Site, c.stores.SiteOf(spec))
+}
+
+// assign records that a command works on a transfer. Unless first is set, commands that already work
+// on the transfer keep their precedence. Commands that have ended are forgotten. It reports whether
+// the command is new to the transfer.
+func (r *Registry) assign(c *caller, id string, first bool) (added bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	added = !slices.Contains(r.workers[id], c)
+	workers := slices.DeleteFunc(r.workers[id], func(w *caller) bool { return !r.isAttached(w) || first && w == c })
+	switch {
+	case first:
+		workers = slices.Insert(workers, 0, c)
+	case !slices.Contains(workers, c):
+		workers = append(workers, c)
+	}
+	r.workers[id] = workers
+	return added
+}
+
+func (r *Registry) unassign(c *caller, id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.workers[id] = slices.DeleteFunc(r.workers[id], func(w *caller) bool { return w == c }); len(r.workers[id]) == 0 {
+		delete(r.workers, id)
+	}
+}
+
+func (r *Registry) hasOtherWorker(c *caller, id string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.workers[id], func(w *caller) bool { return w != c })
+}

@@ -1,0 +1,76 @@
+// Package callers lets the commands that share the node of a data folder work with their own
+// settings, whichever process runs the node.
+//
+// A command sends its [Settings] when it attaches and names itself in every request. The node makes
+// stores and clients for each command, and uses those of the command that works on a transfer.
+// Secrets stay with the command until they are needed: the node then requests them over the
+// connection of the attachment, so that a credential_process runs in the environment of its command.
+// Nothing but hashes of the settings is recorded. A service does not use this package.
+package callers
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"godwit/actors/places"
+	"godwit/storage/s3/aws"
+	"godwit/transfer/request"
+)
+
+// SSH is what a person has set up for ssh, and what a service is given for SFTP.
+type SSH struct {
+	// User logs in if a URL has no user name.
+	User string
+	// KnownHosts are files with the trusted host keys, Keys files with private keys. Files that do
+	// not exist are ignored.
+	KnownHosts, Keys []string
+	// Agent is the socket of an agent, "" for none.
+	Agent string
+}
+
+// Settings are what a command takes from its process. All paths are absolute.
+type Settings struct {
+	AWS aws.Settings
+	// AWSError is the reason why the AWS settings cannot be read, or "".
+	AWSError string
+	SSH      SSH
+	// Netrc is the path of the file from which Secrets.Login reads.
+	Netrc string
+	Trust Trust
+	Umask fs.FileMode
+}
+
+// Secrets are the functions that return the secrets of a command.
+type Secrets struct {
+	Credentials aws.Finder
+	// Login returns the user's login at a host that a mirror or redirect leads to. It may be nil.
+	Login func(host string) (name, password string, ok bool)
+}
+
+// fingerprint returns the hashes of the settings that concern a transfer.
+func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
+	var identities []any
+	if places.Uses(spec, "s3") {
+		identities = append(identities, s.AWS.Identity)
+	}
+	if usesSFTP(spec) {
+		identities = append(identities, s.SSH)
+	}
+	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
+	if identities != nil {
+		f.Identity = hash(identities...)
+	}
+	return f
+}
+
+func usesSFTP(spec *request.Spec) bool {
+	return places.Uses(spec, "sftp") || slices.ContainsFunc(spec.Mirrors, func(url string) bool { return places.Scheme(url) == "sftp" })
+}
+
+func hash(values ...any) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", values))
+	return base64.RawURLEncoding.EncodeToString(sum[:9])
+}

@@ -1,0 +1,244 @@
+package node
+
+import (
+	"context"
+	"encoding/pem"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"godwit/endpoint/endpointtest"
+	"godwit/node/api"
+	"godwit/node/callers"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/s3/aws"
+	"godwit/storage/s3/s3test"
+)
+
+// testCommand is a command with settings of its own.
+type testCommand struct {
+	*Attachment
+	t *testing.T
+}
+
+// startCommand attaches a command whose S3 key and password are its name.
+func startCommand(t *testing.T, dir, name string, settings callers.Settings) testCommand {
+	t.Helper()
+	settings.AWS.Identity = name
+	a, err := attachWith(t.Context(), EmbedConfig{DataDir: dir, Logger: testLogger(t)}, settings, callers.Secrets{
+		Credentials: func(context.Context, aws.Server) (aws.Credentials, error) {
+			return aws.Credentials{ID: name, Secret: "secret"}, nil
+		},
+		Login: func(string) (string, string, bool) { return name, name, true },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := testCommand{a, t}
+	t.Cleanup(c.end)
+	return c
+}
+
+func (c testCommand) end() {
+	c.HTTPClient().CloseIdleConnections()
+	if err := c.Close(context.Background()); err != nil {
+		c.t.Error(err)
+	}
+}
+
+func (c testCommand) create(id, source, destination string) error {
+	_, err := attached(c.Attachment).CreateTransfer(c.t.Context(), connect.NewRequest(&pb.CreateTransferRequest{
+		Transfer: &pb.Transfer{Id: id, Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: destination}},
+	}))
+	return err
+}
+
+// await returns a transfer when it has ended.
+func (c testCommand) await(id string) *pb.Transfer {
+	c.t.Helper()
+	stream, err := attached(c.Attachment).WatchTransfers(c.t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{id}}))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer func() { _ = stream.Close() }()
+	var last *pb.Transfer
+	for stream.Receive() {
+		last = stream.Msg().GetTransfer()
+	}
+	return last
+}
+
+func (c testCommand) get(id, source, destination string) *pb.Transfer {
+	c.t.Helper()
+	if err := c.create(id, source, destination); err != nil {
+		c.t.Fatal(err)
+	}
+	return c.await(id)
+}
+
+func wantCompleted(t *testing.T, got *pb.Transfer) {
+	t.Helper()
+	if got.GetStatus() != pb.Transfer_COMPLETED {
+		t.Fatal(got)
+	}
+}
+
+// keyedStore is an S3 server that records the keys of its requests.
+type keyedStore struct {
+	*s3test.Fake
+	mu   sync.Mutex // guards keys
+	keys []string
+}
+
+func newKeyedStore(t *testing.T, fault func(op, key string) s3test.Fault) *keyedStore {
+	s := &keyedStore{Fake: s3test.NewFake(t)}
+	s.SetFaults(func(c s3test.Call) s3test.Fault {
+		_, key, _ := strings.Cut(c.Header.Get("Authorization"), "Credential=")
+		key, _, _ = strings.Cut(key, "/")
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.keys = append(s.keys, key)
+		if fault == nil {
+			return s3test.Fault{}
+		}
+		return fault(c.Op, key)
+	})
+	return s
+}
+
+func (s *keyedStore) settings() callers.Settings {
+	return callers.Settings{AWS: aws.Settings{Endpoint: s.Endpoint}}
+}
+
+// wantKeys checks the keys that were used, in the order of their use.
+func (s *keyedStore) wantKeys(t *testing.T, want string) {
+	t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if got := strings.Join(slices.Compact(slices.Clone(s.keys)), " "); got != want {
+		t.Errorf("requests were signed by %q, want %q", got, want)
+	}
+}
+
+func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
+	dir, one, two := t.TempDir(), newKeyedStore(t, nil), newKeyedStore(t, nil)
+	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	host, guest := startCommand(t, dir, "host", one.settings()), startCommand(t, dir, "guest", two.settings())
+	wantCompleted(t, host.get("a", origin.URL("/f"), "s3://bucket/key"))
+	if err := guest.create("a", origin.URL("/f"), "s3://bucket/key"); err == nil {
+		t.Error("a transfer to another server counts as the same")
+	}
+	wantCompleted(t, guest.get("b", origin.URL("/f"), "s3://bucket/key"))
+	copied := filepath.Join(t.TempDir(), "f")
+	wantCompleted(t, guest.get("c", "s3://bucket/key", "file://"+copied))
+	checkContent(t, copied, origin)
+	one.wantKeys(t, "host")
+	two.wantKeys(t, "guest")
+}
+
+// A transfer is not resumed with the keys that the command which takes the node over has for another
+// server. The same command with new keys finishes it.
+func TestTransferWaitsForItsCommand(t *testing.T) {
+	dir := t.TempDir()
+	store := newKeyedStore(t, func(op, key string) s3test.Fault {
+		if op == "PutObject" && key == "old" {
+			return s3test.Fault{Status: http.StatusForbidden, Code: "AccessDenied"}
+		}
+		return s3test.Fault{}
+	})
+	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	first := startCommand(t, dir, "old", store.settings())
+	if got := first.get("a", origin.URL("/f"), "s3://bucket/key"); got.GetStatus() != pb.Transfer_FAILED {
+		t.Fatal(got)
+	}
+	first.end()
+
+	stranger := startCommand(t, dir, "stranger", newKeyedStore(t, nil).settings())
+	retry := connect.NewRequest(&pb.RetryTransferRequest{Id: "a"})
+	if _, err := attached(stranger.Attachment).RetryTransfer(t.Context(), retry); err == nil || !strings.Contains(err.Error(), "another S3 server") {
+		t.Errorf("retry with the settings for another server: %v", err)
+	}
+	again := startCommand(t, dir, "new", store.settings())
+	if _, err := attached(again.Attachment).RetryTransfer(t.Context(), connect.NewRequest(retry.Msg)); err != nil {
+		t.Fatal(err)
+	}
+	wantCompleted(t, again.await("a"))
+	store.wantKeys(t, "old new")
+}
+
+func TestCommandsUseTheirOwnUmaskLoginAndCAs(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("SSL_CERT_FILE and the umask are read on Linux")
+	}
+	private := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		name, _, _ := r.BasicAuth()
+		_, _ = w.Write([]byte(name))
+	}))
+	defer private.Close()
+	front := httptest.NewServer(http.RedirectHandler(private.URL, http.StatusFound))
+	defer front.Close()
+	dir, out := t.TempDir(), t.TempDir()
+	trust := callers.Trust{File: filepath.Join(out, "ca.pem"), Folders: []string{t.TempDir()}}
+	if err := os.WriteFile(trust.File, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: private.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, umask := range map[string]fs.FileMode{"strict": 0o077, "generous": 0o002} {
+		path := filepath.Join(out, name, "f")
+		wantCompleted(t, startCommand(t, dir, name, callers.Settings{Trust: trust, Umask: umask}).get(name, front.URL, "file://"+path))
+		if got, err := os.ReadFile(path); string(got) != name {
+			t.Errorf("%s has logged in as %q, %v", name, got, err)
+		}
+		for path, want := range map[string]fs.FileMode{path: 0o664 &^ umask, filepath.Dir(path): 0o775 &^ umask} {
+			if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
+				t.Errorf("%s: %v, %v, want %v", path, info.Mode(), err, want)
+			}
+		}
+	}
+	wary := startCommand(t, dir, "wary", callers.Settings{Trust: callers.Trust{File: os.DevNull, Folders: trust.Folders}})
+	if got := wary.get("wary", front.URL, "file://"+filepath.Join(out, "wary")); got.GetError() == nil {
+		t.Errorf("the CA of another command was trusted: %v", got)
+	}
+}
+
+// A node of an earlier version would use its own settings.
+func TestEarlierVersionGetsNoTransfersThatNeedSettings(t *testing.T) {
+	dir := t.TempDir()
+	lock, err := tryLock(filepath.Join(dir, lockFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = lock.Close() }()
+	socket, err := socketPath(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener, err := listenPrivate(socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", unary)
+		if r.URL.Path == api.AttachPath {
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		}
+	})}
+	go func() { _ = earlier.Serve(listener) }()
+	defer func() { _ = earlier.Close() }()
+	c := startCommand(t, dir, "new", callers.Settings{})
+	if err := c.create("a", "http://127.0.0.1:1/f", "file:///f"); err != nil {
+		t.Error(err)
+	}
+	if err := c.create("b", "http://127.0.0.1:1/f", "s3://bucket/key"); err == nil || !strings.Contains(err.Error(), "another version") {
+		t.Error(err)
+	}
+}
