@@ -86,7 +86,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	switch {
 	case err != nil: // the command reports it
 	case !c.isStranger(&there.State.Spec):
-		e.registry.assign(c, id, runs && !isActive(there))
+		_, start := ev.(transfer.Start) // it leaves a paused transfer as it is
+		e.registry.assign(c, id, runs && !isActive(there) && (!start || there.State.Phase == transfer.PhaseIdle))
 	case runs || deletes && there.State.HasLeftovers():
 		return nil, &errcode.Error{
 			Code: errcode.State, Subject: id,

@@ -40,7 +40,11 @@ func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*
 // Resuming yields the states of a watch, and resumes transfers as WatchAndResume does.
 func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
+		offered := map[string]obstacle{}
 		for t, err := range states {
+			if err == nil && s.Embedded() {
+				s.offerSettings(ctx, t, offered)
+			}
 			if err == nil && Unattended(t) {
 				if t, err = s.Resume(ctx, t.GetId()); client.CodeOf(err) == "state.conflict" {
 					continue // it was resumed before, and has ended: Watch yields that next
@@ -51,6 +55,23 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 			}
 		}
 	}
+}
+
+// obstacle is why a transfer waits under an owner.
+type obstacle struct {
+	reason string
+	epoch  int64
+}
+
+// offerSettings tells the node that this command works on a transfer that waits, which may be for a
+// command with credentials. Starting a transfer that was started before has no other effect.
+func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
+	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
+	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
+		return
+	}
+	offered[t.GetId()] = now
+	_, _ = s.Start(ctx, t.GetId()) // after an error the transfer keeps its settings, and the watch shows why it waits
 }
 
 // PauseAll pauses the transfers of an interrupted command; other commands that work on them resume
