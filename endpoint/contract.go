@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"io"
+	"net/http"
 	"time"
 
 	"godwit/transfer/content"
@@ -34,14 +35,22 @@ type Request struct {
 	// Size is what the size of the whole content must be, or
 	// content.UnknownSize.
 	Size int64
-	// Whole asks for the content without a Range header.
+	// Whole asks for the content without a Range header. A file on an SFTP or FTP server is read
+	// to its end, whatever size the server reports.
 	Whole bool
+	// Retain says that more ranges may be requested until the context ends, so that a file must
+	// stay open: some servers remove a file when it is closed.
+	Retain bool
 	// Unprotected lets a redirect lead from https to http.
 	Unprotected bool
 
 	// ifRange makes the server compare the validator.
 	ifRange bool
 }
+
+// DescribesOnly reports whether a request asks for no content. Only SFTP and FTP servers are asked
+// for a range of length 0.
+func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 
 // Response is an accepted answer whose body is being delivered.
 type Response struct {

@@ -18,6 +18,9 @@ type File struct {
 	Modified time.Time
 }
 
+// UnknownFile is a file of which the server reports nothing.
+var UnknownFile = File{Size: content.UnknownSize}
+
 // Answer makes the answer to a request of a file, without its body, or says why it is not
 // the one that is wanted. Size and time are all that tells versions apart.
 func (f File) Answer(req Request) (*Response, *errcode.Error) {
@@ -34,15 +37,18 @@ func (f File) Answer(req Request) (*Response, *errcode.Error) {
 	if e := differs(req.Validator, r.Validator); e != nil {
 		return nil, e
 	}
+	if lost(req.Validator, r.Validator) || req.Size >= 0 && f.Size < 0 {
+		return nil, badRange("the server does not report the size and the modification time that it reported before")
+	}
 	if f.Size >= 0 && (req.Size >= 0 && req.Size != f.Size || req.Offset > f.Size) {
 		return nil, changed("its size is another")
 	}
-	if f.Size < 0 {
-		r.Offset, r.Length, r.Ranges = 0, content.UnknownSize, false
+	if f.Size < 0 || req.Whole && !req.DescribesOnly() {
+		r.Size, r.Offset, r.Length, r.Ranges = content.UnknownSize, 0, content.UnknownSize, false
 	} else if req.Length >= 0 {
 		r.Length = min(r.Length, req.Length)
 	}
-	if req.Method == http.MethodHead {
+	if req.DescribesOnly() {
 		r.Length = 0
 	}
 	return r, nil

@@ -192,14 +192,13 @@ func TestSchemeIsPartOfTheOrigin(t *testing.T) {
 // may expire.
 func TestExpiredTargetIsReplaced(t *testing.T) {
 	o := endpointtest.New(t, endpointtest.Options{Size: testSize})
-	o.Redirect("/f", 302, "/signed1?sig=1")
+	o.Redirect("/f", 302, "/signed?sig=1")
 	c := newClient(t, o)
 	r, _, err := fetch(t, c, first(o.URL("/f")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Handle("/signed1", http.NotFoundHandler())
-	o.Redirect("/f", 302, "/signed2?sig=2")
+	o.Redirect("/f", 302, "/signed?sig=2")
 	req := first(o.URL("/f"))
 	req.Offset, req.Validator, req.Size = 5000, r.Validator, r.Size
 	part, data, err := fetch(t, c, req)
@@ -207,6 +206,9 @@ func TestExpiredTargetIsReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkPart(t, o, part, data, 5000)
+	if requests := o.Requests(); requests[len(requests)-1].Query != "sig=2" {
+		t.Errorf("the last request is %+v", requests[len(requests)-1])
+	}
 }
 
 // Whatever way redirects lead, no header that may hold a credential reaches another

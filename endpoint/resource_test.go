@@ -45,7 +45,10 @@ func TestVersionHoldsForOneResource(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			routes := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+			routes, err := network.New(network.Config{Policy: egress.ForegroundPolicy()})
+			if err != nil {
+				t.Fatal(err)
+			}
 			defer routes.Close()
 
 			req := Request{URL: server.URL + "/latest", Length: content.UnknownSize, Size: content.UnknownSize}

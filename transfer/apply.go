@@ -80,6 +80,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 		}
 	case OpenFailed:
 		m.onOpenFailed(ev)
+	case SourceChecked:
+		m.onSourceChecked(ev)
 	case Begun:
 		m.onBegun(ev)
 	case PartsFound:

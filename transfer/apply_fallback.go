@@ -37,7 +37,7 @@ type Fallback struct {
 // String explains the fallback to a user.
 func (f Fallback) String() string {
 	if f.Kind == FallbackWhole {
-		return "it is fetched with one plain request over one connection, because the server does not serve parts of the content: " + f.Reason
+		return "it is fetched with one plain request over one connection, because requests for ranges fail: " + f.Reason
 	}
 	if f.Connections > 0 {
 		return fmt.Sprintf("it uses at most %d connections, because the server refused a further one: %s", f.Connections, f.Reason)

@@ -183,7 +183,10 @@ func (m *machine) restart(err *errcode.Error) {
 		m.restartSending(err)
 		return
 	}
-	if err.Code == errcode.SourceChanged && m.hasPlan() {
+	if err.Code == errcode.WrongSize {
+		m.fallBack(FallbackWhole, 0, err)
+	}
+	if (err.Code == errcode.SourceChanged || err.Code == errcode.WrongSize) && m.hasPlan() {
 		m.onChanged(nil)
 		return
 	}

@@ -162,7 +162,7 @@ func (m *machine) checkRandomAccess(ev *Opened) *errcode.Error {
 // onSameContent continues with an answer that fits the stored bytes.
 func (m *machine) onSameContent(ev Opened) {
 	switch {
-	case ev.Offset == m.wantOffset():
+	case ev.Offset == m.wantOffset() && m.provesVersion(ev):
 		if m.Gen.Source == sourceReplaced {
 			m.Gen.Source = m.SourceIndex
 		}
@@ -342,7 +342,7 @@ func (m *machine) onPartsFound(ev PartsFound) {
 	}
 	m.Gen.Ledger, m.Gen.Found = found, found.Bytes() > 0
 	if found.Complete(m.Gen.Plan) {
-		m.finish()
+		m.allStored(false)
 		return
 	}
 	m.open()
@@ -360,7 +360,7 @@ func (m *machine) onPartStored(ev PartStored) {
 	}
 	if m.Gen.Plan.Size >= 0 && m.Gen.Ledger.Complete(m.Gen.Plan) {
 		m.do(Halt{})
-		m.finish()
+		m.allStored(ev.InOrder)
 		return
 	}
 	if m.checkpointDue() {

@@ -23,6 +23,9 @@ type (
 		Offset int64
 		Whole  bool
 	}
+	// CheckSource asks whether the source still has the version of the stored bytes. Answered by
+	// SourceChecked.
+	CheckSource struct{}
 	// CheckDestination checks whether the destination exists.
 	CheckDestination struct{}
 	// Begin starts an object. Answered by Begun or StoreFailed.
@@ -87,6 +90,7 @@ type (
 
 func (Persist) effect()          {}
 func (Open) effect()             {}
+func (CheckSource) effect()      {}
 func (CheckDestination) effect() {}
 func (Begin) effect()            {}
 func (ListParts) effect()        {}

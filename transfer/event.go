@@ -94,6 +94,8 @@ type (
 	}
 	// OpenFailed reports that Open failed.
 	OpenFailed struct{ Err *errcode.Error }
+	// SourceChecked answers CheckSource. Err is nil if the source has the same version.
+	SourceChecked struct{ Err *errcode.Error }
 	// BodyLost reports that the stored body of the request has changed, so that no more requests
 	// can be made.
 	BodyLost struct{ Err *errcode.Error }
@@ -111,6 +113,8 @@ type (
 		Part        parts.Part
 		Hashed      []byte
 		HashedBytes int64
+		// InOrder: one connection reads all missing parts, up to the end of the content.
+		InOrder bool
 	}
 	// PartGrown reports the stored bytes of an incomplete part.
 	PartGrown struct{ Part parts.Part }
@@ -225,6 +229,7 @@ func (Granted) event()           {}
 func (Revoked) event()           {}
 func (Opened) event()            {}
 func (OpenFailed) event()        {}
+func (SourceChecked) event()     {}
 func (BodyLost) event()          {}
 func (DestinationExists) event() {}
 func (DestinationFree) event()   {}

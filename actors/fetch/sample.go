@@ -16,6 +16,7 @@ func (r *Run) Open(ctx context.Context, source Opener, req endpoint.Request) (*e
 	r.AwaitSource(1)
 	defer r.AwaitSource(-1)
 	asked := time.Now()
+	req.Retain = true
 	resp, err := source.Open(ctx, req)
 	if err == nil {
 		r.latency.Store(int64(time.Since(asked)))

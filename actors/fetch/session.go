@@ -49,6 +49,9 @@ type Config struct {
 	Store   storage.ObjectStore
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int
+	// MayOpenOnce: the server may hand out the file only once, so a response is not given up before
+	// the server has accepted the request that follows it.
+	MayOpenOnce bool
 	// Hash computes the digests while the bytes arrive, in one connection.
 	Hash bool
 	// Digests are their algorithms.
@@ -91,6 +94,8 @@ type session struct {
 	// has answered the worker with the following parts.
 	held      []advance
 	heldSince time.Time
+	// inOrder: the parts are read by the first worker alone, and the last part is among them.
+	inOrder bool
 	// page: the content is a web page.
 	page bool
 	// firstBytes are the first bytes of the content, nil if they are not known.
@@ -189,6 +194,7 @@ func Fetch(run *Run, cfg Config) {
 	if cfg.Hash {
 		s.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
 	}
+	s.inOrder = !s.Gen.Ledger.Has(s.Gen.Plan.Count())
 	s.connectionLimit = min(most, int(held))
 	s.tuner = parts.NewTuner(s.connectionLimit)
 	s.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &s.Gen.Ledger, false)
@@ -233,7 +239,7 @@ func (s *session) loop() {
 				s.tuner.Sample(now.Sub(last), total-seen)
 			}
 			last, seen = now, total
-			if len(s.held) > 0 && now.Sub(s.heldSince) > maxHold {
+			if len(s.held) > 0 && !s.MayOpenOnce && now.Sub(s.heldSince) > maxHold {
 				s.release(true)
 			}
 			s.serveReaders()
@@ -252,6 +258,7 @@ func (s *session) handle(m message) {
 		s.onAdvance(m)
 	case answered:
 		m.worker.answered = true
+		s.inOrder = s.inOrder && m.worker.id == 1
 		s.release(false)
 	case committing:
 		s.commits++
@@ -293,7 +300,7 @@ func (s *session) onCommitted(m committed) {
 		s.Report(transfer.PartGrown{Part: parts.Part(m.part)})
 	default:
 		s.Gen.Ledger.Add(parts.Part(m.part))
-		s.Report(transfer.PartStored{Part: parts.Part(m.part), Hashed: m.hashed, HashedBytes: m.hashedSize})
+		s.Report(transfer.PartStored{Part: parts.Part(m.part), Hashed: m.hashed, HashedBytes: m.hashedSize, InOrder: s.inOrder})
 	}
 }
 
@@ -318,7 +325,7 @@ func (s *session) onFinished(m finished) {
 	case s.run.ctx.Err() != nil || s.ended:
 	case m.storeErr != nil:
 		s.fail(s.StoreFailed(m.storeErr))
-	case m.err != nil && m.err.Code != errcode.SourceChanged && len(s.workers) > 0:
+	case m.err != nil && m.err.Code != errcode.SourceChanged && m.err.Code != errcode.WrongSize && len(s.workers) > 0:
 		// If the origin refuses one more connection, it still serves the others: stopping them
 		// would waste their parts.
 		s.tuner.Complain(len(s.workers))

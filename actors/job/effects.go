@@ -17,6 +17,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/content"
+	"godwit/transfer/locator"
 	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
@@ -31,6 +32,8 @@ func (t *job) Execute(ctx actor.Context, e any) {
 		t.persist(ctx, false)
 	case transfer.Open:
 		t.open(ctx, e)
+	case transfer.CheckSource:
+		t.checkSource(ctx)
 	case transfer.CheckDestination:
 		t.checkDestination(ctx)
 	case transfer.Begin:
@@ -197,6 +200,21 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 	})
 }
 
+// checkSource asks whether the source still has the version of the stored bytes.
+func (t *job) checkSource(ctx actor.Context) {
+	run, source := t.run, t.cfg.Stores.Source(&t.state.Spec)
+	req := RequestFor(&t.state, t.state.SourceURL(), 0, 0)
+	req.Size, req.Validator = t.state.Gen.Plan.Size, t.state.Gen.Validator
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp, err := run.Open(c, source, req)
+		if err == nil {
+			_ = resp.Body.Close() // it has no bytes
+			return transfer.SourceChecked{}
+		}
+		return transfer.SourceChecked{Err: record.AsError(err)}
+	})
+}
+
 // RequestFor returns a request for length bytes from offset on. The endpoint decides which of the
 // user's headers are sent.
 func RequestFor(s *transfer.State, url string, offset, length int64) endpoint.Request {
@@ -336,6 +354,7 @@ func (t *job) fetch(ctx actor.Context) {
 		},
 		Source: t.source, Store: t.store(),
 		Connections: state.MaxConnections(),
+		MayOpenOnce: locator.OnFileServer(state.SourceURL()),
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },

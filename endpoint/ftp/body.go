@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"time"
 
 	"github.com/jlaffaye/ftp"
@@ -12,124 +13,144 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// closeTimeout is how long a server may take to say how a transfer ended.
-const closeTimeout = 5 * time.Second
+const (
+	// confirmTimeout is how long a server may take to confirm a complete transfer, closeTimeout how
+	// long to acknowledge one that was given up.
+	confirmTimeout = 20 * time.Second
+	closeTimeout   = 5 * time.Second
+)
 
-// body reads a range of a file.
+// body reads a file from an offset on. It implements endpoint.FileStream.
 type body struct {
+	// ctx bounds the reading.
+	ctx    context.Context
 	client *Client
 	conn   *conn
 	path   string
 	info   endpoint.File
-	// data is nil for an empty range; ended: it is closed.
+	// data is nil if no content was requested; ended: it is closed.
 	data  *ftp.Response
 	ended bool
-	// left is how many bytes are to come, or content.UnknownSize. Last: they are the last
-	// ones of the file.
-	left int64
-	last bool
+	// at is the next byte.
+	at int64
 }
 
-// begin asks for the range that a request wants.
-func (b *body) begin(req endpoint.Request) (*endpoint.Response, error) {
-	var err error
-	if b.info, err = b.conn.stat(b.path); err != nil {
+// errNoRestart says that a server has refused to send a file from an offset on.
+var errNoRestart = errors.New("the server refuses REST")
+
+// begin requests the range that req wants, or the whole file if restart is false.
+func (b *body) begin(req endpoint.Request, restart bool) (*endpoint.Response, error) {
+	info, refusal, err := b.conn.stat(b.path)
+	if err != nil {
 		return nil, err
 	}
-	r, e := b.info.Answer(req)
+	// Some servers refuse SIZE for files that they send, so otherwise the reply to RETR decides.
+	if info == endpoint.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && (req.Method == http.MethodHead || req.Size >= 0) {
+		return nil, refusal
+	}
+	r, e := info.Answer(req)
 	if e != nil {
 		return nil, e
 	}
-	if r.Length == 0 {
+	if b.info = info; req.DescribesOnly() {
 		return r, nil
 	}
-	b.data, err = b.conn.ftp.RetrFrom(b.path, uint64(r.Offset))
-	if r.Offset > 0 && lacksRanges(err) {
-		// Then the caller gets everything, and is told so.
-		r.Offset, r.Length, r.Ranges = 0, b.info.Size, false
-		b.data, err = b.conn.ftp.RetrFrom(b.path, 0)
+	if !restart && r.Offset > 0 {
+		r.Offset, r.Length, r.Ranges = 0, info.Size, false
 	}
-	if err != nil {
-		b.conn.note(err)
+	b.at = r.Offset
+	if b.data, err = b.conn.retrieve(b.path, r.Offset); err != nil {
+		if code := codeOf(err); r.Offset > 0 && code != 0 && code != ftp.StatusNotAvailable {
+			return nil, errNoRestart
+		}
 		return nil, err
 	}
-	b.left, b.last = r.Length, r.Offset+r.Length == b.info.Size
 	return r, nil
 }
 
-// Read implements io.Reader.
+// Read implements io.Reader. A server closes the data connection after a failure too: only its
+// reply on the control connection says that the file has ended (RFC 959, section 5.4).
 func (b *body) Read(p []byte) (int, error) {
-	if b.data == nil || b.ended || b.left == 0 {
-		return 0, io.EOF
-	}
-	if b.left > 0 && int64(len(p)) > b.left {
-		p = p[:b.left]
-	}
 	n, err := b.data.Read(p)
-	if b.left < 0 {
+	b.at += int64(n)
+	switch {
+	case !errors.Is(err, io.EOF):
 		return n, err
+	case n > 0:
+		return n, nil // the next read returns the error again
 	}
-	if b.left -= int64(n); b.left > 0 || !b.last {
-		return n, err
-	}
-	if err := b.finish(); err != nil {
-		return 0, err // the last bytes are not delivered
-	}
-	return n, nil
-}
-
-// finish makes sure that the file is still what it was.
-func (b *body) finish() error {
-	n, err := b.data.Read(make([]byte, 1))
-	if n > 0 {
-		return longer()
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-	defer cancel()
-	defer b.conn.within(ctx)()
+	defer b.within(confirmTimeout)()
 	if err := b.end(); err != nil {
-		return refused(err)
+		return 0, brokenOff(err)
 	}
-	now, err := b.conn.stat(b.path)
+	if b.at < b.info.Size && !b.endsAt(b.at) {
+		return 0, errcode.Errorf(errcode.Reset, "the transfer ended %d bytes before the size that the server reports", b.info.Size-b.at)
+	}
+	return 0, io.EOF
+}
+
+// endsAt reports whether the file ends before its reported size. A server also confirms a transfer
+// that was cut on the way, so it is asked for the rest from the last byte on, which must be just that.
+func (b *body) endsAt(size int64) bool {
+	if size == 0 {
+		return false
+	}
+	data, err := b.conn.retrieve(b.path, size-1)
 	if err != nil {
-		return refused(err)
+		return false
 	}
-	if now.Size != b.info.Size || !now.Modified.Equal(b.info.Modified) {
-		return longer()
-	}
-	return nil
+	_ = data.SetDeadline(time.Now().Add(confirmTimeout)) // reading fails too if this does
+	n, err := io.ReadFull(data, make([]byte, 2))
+	return b.conn.finish(data) == nil && n == 1 && errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-func longer() error {
-	return errcode.Errorf(errcode.SourceChanged, "the file was changed while it was read")
+// brokenOff returns the error for a transfer that the server has not confirmed.
+func brokenOff(err error) error {
+	if codeOf(err) == 0 {
+		return endpoint.ConnectionLost(err)
+	}
+	return errcode.Errorf(errcode.Reset, "the server aborted the transfer: %s", replyOf(err))
 }
 
-// end closes the data connection and hears how the transfer ended.
+// Stat implements endpoint.FileStream.
+func (b *body) Stat() (endpoint.File, error) {
+	defer b.within(confirmTimeout)()
+	_ = b.end() // an aborted transfer is expected, and a lost connection fails the next command
+	now, refusal, err := b.conn.stat(b.path)
+	switch {
+	case err != nil:
+		return now, refused(endpoint.ConnectionLost(err))
+	case now != b.info && codeOf(refusal)/100 == 4:
+		return now, refused(refusal)
+	}
+	return now, nil
+}
+
+// within bounds the commands that follow, until the returned function is called.
+func (b *body) within(timeout time.Duration) (done func()) {
+	ctx, cancel := context.WithTimeout(b.ctx, timeout)
+	release := b.conn.within(ctx)
+	return func() {
+		release()
+		cancel()
+	}
+}
+
+// end closes the data connection, and returns an error unless the server confirms the transfer.
 func (b *body) end() error {
-	b.ended = true
-	err := b.data.Close()
-	if err != nil && codeOf(err) == 0 {
-		// It may be only that the server has closed it first.
-		err = b.conn.ftp.NoOp()
+	if b.data == nil || b.ended {
+		return nil
 	}
-	b.conn.note(err)
-	return err
+	b.ended = true
+	return b.conn.finish(b.data)
 }
 
-// Close implements io.Closer. A connection is kept if the server and we agree on what was
-// said last.
+// Close implements io.Closer.
 func (b *body) Close() error {
 	if b.data != nil && !b.ended {
-		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
-		defer cancel()
-		done := b.conn.within(ctx)
-		// That it was broken off is no news.
-		if err := b.end(); err != nil && !b.conn.lost {
-			b.conn.note(b.conn.ftp.NoOp())
-		}
+		b.ctx = context.WithoutCancel(b.ctx)
+		done := b.within(closeTimeout)
+		_ = b.end() // the transfer is given up
 		done()
 	}
 	b.client.give(b.conn)

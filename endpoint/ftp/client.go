@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/textproto"
 	"net/url"
 	"strings"
@@ -22,6 +23,7 @@ import (
 
 	"godwit/endpoint"
 	"godwit/endpoint/network"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -55,20 +57,27 @@ func (c *Client) Open(ctx context.Context, req endpoint.Request) (*endpoint.Resp
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
-	b, r, err := c.find(soon, req, u)
+	b, r, err := c.find(soon, req, u, true)
+	if errors.Is(err, errNoRestart) {
+		b, r, err = c.find(soon, req, u, false)
+	}
 	if err != nil {
 		return nil, network.Describe(soon, err, u.Host)
 	}
-	r.Body = c.transports[u.Scheme].Watch(ctx, u.Host, r.Length, b)
+	b.ctx = ctx
+	if e := b.info.Deliver(ctx, c.transports[u.Scheme], u.Host, req, r, b); e != nil {
+		return nil, e
+	}
 	return r, nil
 }
 
-// find opens a file. A connection that was kept may have ended meanwhile.
-func (c *Client) find(ctx context.Context, req endpoint.Request, u *url.URL) (*body, *endpoint.Response, error) {
+// find opens a file; without restart, at its first byte. A connection that was kept may have ended
+// meanwhile.
+func (c *Client) find(ctx context.Context, req endpoint.Request, u *url.URL, restart bool) (*body, *endpoint.Response, error) {
 	to := c.accountFor(req, u)
 	for kept := c.take(to); kept != nil; kept = c.take(to) {
-		b, r, err := c.open(ctx, kept, req, pathOf(u))
-		if err == nil || !kept.lost || ctx.Err() != nil {
+		b, r, err := c.open(ctx, kept, req, pathOf(u), restart)
+		if err == nil || !kept.lost || errors.Is(err, errNoRestart) || ctx.Err() != nil {
 			return b, r, err
 		}
 	}
@@ -76,7 +85,7 @@ func (c *Client) find(ctx context.Context, req endpoint.Request, u *url.URL) (*b
 	if err != nil {
 		return nil, nil, err
 	}
-	return c.open(ctx, fresh, req, pathOf(u))
+	return c.open(ctx, fresh, req, pathOf(u), restart)
 }
 
 // pathOf is the path on the server: as RFC 1738 has it, from the folder in which a login
@@ -86,25 +95,16 @@ func pathOf(u *url.URL) string {
 }
 
 // open opens a file on a connection, which it gives back if it fails.
-func (c *Client) open(ctx context.Context, on *conn, req endpoint.Request, path string) (*body, *endpoint.Response, error) {
+func (c *Client) open(ctx context.Context, on *conn, req endpoint.Request, path string, restart bool) (*body, *endpoint.Response, error) {
 	b := &body{client: c, conn: on, path: path}
 	done := on.within(ctx)
-	r, err := b.begin(req)
+	r, err := b.begin(req, restart)
 	done()
 	if err != nil {
 		c.give(on)
 		return nil, nil, refused(err)
 	}
 	return b, r, nil
-}
-
-// lacksRanges tells that a server does not know REST.
-func lacksRanges(err error) bool {
-	switch codeOf(err) {
-	case ftp.StatusBadCommand, ftp.StatusBadArguments, ftp.StatusNotImplemented, ftp.StatusNotImplementedParameter:
-		return true
-	}
-	return false
 }
 
 // codeOf is the code of a server's answer, 0 for another error.
@@ -114,6 +114,13 @@ func codeOf(err error) int {
 		return answer.Code
 	}
 	return 0
+}
+
+// replyOf quotes the first line of the server's reply in an error.
+func replyOf(err error) string {
+	reply, _ := errors.AsType[*textproto.Error](err)
+	line, _, _ := strings.Cut(reply.Msg, "\n")
+	return chars.Printable(fmt.Sprintf("%d %.200s", reply.Code, line))
 }
 
 // refused says what the answer of a server means.
@@ -127,7 +134,7 @@ func refused(err error) error {
 	case code == ftp.StatusNotLoggedIn:
 		return &errcode.Error{Code: errcode.Login, Message: "the server wants another login for this file"}
 	case code >= 500:
-		return errcode.Errorf(errcode.Status, "the server refuses to send the file (%d)", code)
+		return errcode.Errorf(errcode.Status, "the server refuses to send the file: %s", replyOf(err))
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now (%d)", code)
+	return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now: %s", replyOf(err))
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/textproto"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,7 +17,6 @@ import (
 
 	"godwit/endpoint"
 	"godwit/endpoint/network"
-	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -80,27 +80,60 @@ func (c *conn) note(err error) {
 	c.lost = c.lost || err != nil && codeOf(err) == 0 || codeOf(err) == ftp.StatusNotAvailable
 }
 
-// stat says what the server does of a file.
-func (c *conn) stat(path string) (endpoint.File, error) {
-	found := endpoint.File{}
-	var err error
-	if found.Size, err = c.ftp.FileSize(path); lacksRanges(err) {
-		found.Size, err = content.UnknownSize, nil
-	}
-	if err != nil {
-		c.note(err)
-		return found, err
-	}
-	if c.ftp.IsGetTimeSupported() {
-		if found.Modified, err = c.ftp.GetTime(path); err != nil {
-			c.note(err)
-			found.Modified = time.Time{}
+// stat asks for the size and the modification time of a file. Refusal is the server's last negative
+// reply, which leaves that value unknown; err is a failure of the connection.
+func (c *conn) stat(path string) (found endpoint.File, refusal, err error) {
+	found = endpoint.UnknownFile
+	// ask reports whether a command has returned a value. A reply that cannot be parsed has none.
+	ask := func(failure error) bool {
+		var number *strconv.NumError
+		var date *time.ParseError
+		if failure == nil || errors.As(failure, &number) || errors.As(failure, &date) {
+			return failure == nil
 		}
-		if c.lost {
-			return found, err
+		if c.note(failure); c.lost {
+			err = failure
+		} else {
+			refusal = failure
+		}
+		return false
+	}
+	if size, failure := c.ftp.FileSize(path); ask(failure) && size >= 0 {
+		found.Size = size
+	}
+	if err == nil && c.ftp.IsGetTimeSupported() {
+		if modified, failure := c.ftp.GetTime(path); ask(failure) {
+			found.Modified = modified
 		}
 	}
-	return found, nil
+	return found, refusal, err
+}
+
+// retrieve opens the data connection for a file from an offset on.
+func (c *conn) retrieve(path string, offset int64) (*ftp.Response, error) {
+	data, err := c.ftp.RetrFrom(path, uint64(offset))
+	c.note(err)
+	// If the server has accepted REST and refused RETR, the offset may hold for the next file.
+	c.lost = c.lost || err != nil && offset > 0
+	return data, err
+}
+
+// finish closes a data connection, and returns an error unless the server confirms the transfer.
+func (c *conn) finish(data *ftp.Response) error {
+	err := data.Close()
+	if err == nil || codeOf(err)/100 == 2 { // RFC 959 allows 250 as well as 226
+		return nil
+	}
+	// Some servers send a second reply after an abort. The connection is kept only if commands and
+	// replies are still in step.
+	if codeOf(err) == ftp.StatusNotAvailable || c.ftp.NoOp() != nil {
+		c.lost = true
+		return err
+	}
+	if codeOf(err) == 0 && !errors.As(err, new(textproto.ProtocolError)) {
+		return nil // closing the data connection has failed, but the reply was 226
+	}
+	return err
 }
 
 // take returns a connection that was kept, nil if there is none.

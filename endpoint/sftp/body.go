@@ -2,111 +2,129 @@ package sftp
 
 import (
 	"context"
-	"errors"
 	"io"
+	"math"
 	"sync"
 	"time"
 
-	"github.com/pkg/sftp"
-
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
-// drainTimeout is how long a body that is closed waits for answers.
+// drainTimeout is how long closing a file waits for the responses that are under way.
 const drainTimeout = time.Second
 
-// body reads a range of a file, with several requests under way at any time.
+// body reads a file from an offset on, with several requests under way at any time. It implements
+// endpoint.FileStream.
 type body struct {
-	client  *Client
-	session *session
-	file    *sftp.File
-	info    endpoint.File
-	// at is the next byte to deliver, next the next one to ask for, end the end of the
-	// range.
-	at, next, end int64
-	// asked are the blocks under way in order, block is the one that is being delivered
-	// with rest left of it.
-	asked []chan answered
+	// ctx bounds the reading.
+	ctx    context.Context
+	client *Client
+	*handle
+	info endpoint.File
+	// retain: Close keeps the file open for further ranges.
+	retain bool
+	// at is the next byte to deliver, next the next byte to request. Requests stop at horizon, the
+	// end of the range. With toEnd one more block is requested there, to find the end of the file.
+	at, next, horizon int64
+	toEnd             bool
+	// rest is what is left of block, the one being delivered; err follows it.
 	block *[]byte
 	rest  []byte
-	// aborted is closed when nobody waits for answers any more.
+	err   error
+	// pending are the requests under way, in order.
+	pending []*read
+	// aborted is closed when nobody waits for responses any more.
 	aborted chan struct{}
 	once    sync.Once
 }
 
-// answered is a block, or why there is none.
-type answered struct {
+// read is the request for a block. Size is valid once done has delivered.
+type read struct {
 	block *[]byte
 	size  int
-	err   error
+	done  <-chan error
 }
 
 // Read implements io.Reader.
 func (b *body) Read(p []byte) (int, error) {
-	if len(b.rest) == 0 {
-		if b.at == b.end {
-			return 0, io.EOF
+	for len(b.rest) == 0 {
+		if b.err != nil {
+			return 0, b.err
 		}
-		if err := b.advance(); err != nil {
-			return 0, err
-		}
+		b.err = b.advance()
 	}
 	n := copy(p, b.rest)
 	b.rest = b.rest[n:]
-	b.at += int64(n)
 	return n, nil
 }
 
-// advance takes the next block. Before the last one is delivered, the file must still be
-// what it was.
+// advance takes the next block, and returns the error that follows its bytes.
 func (b *body) advance() error {
 	b.release()
-	for len(b.asked) < b.session.depth() && b.next < b.end {
-		b.ask()
+	for len(b.pending) < b.session.depth() && (b.next < b.horizon || b.next == b.horizon && b.toEnd) {
+		b.request()
 	}
-	a, ok := b.take()
-	if !ok {
+	if len(b.pending) == 0 {
+		return errcode.Errorf(errcode.Internal, "more was read than the requested range")
+	}
+	r := b.pending[0]
+	var err error
+	select {
+	case err = <-r.done:
+	case <-b.aborted:
 		return context.Canceled
 	}
-	b.block, b.rest = a.block, (*a.block)[:a.size]
-	if a.err != nil {
-		b.rest = nil
-		return refused(a.err, "")
+	b.pending = b.pending[1:]
+	b.block, b.rest = r.block, (*r.block)[:r.size]
+	if b.at += int64(r.size); b.at > b.horizon {
+		b.horizon = math.MaxInt64 // the reported size was too small
 	}
-	if b.at+int64(a.size) < b.end {
-		return nil
+	switch {
+	case isEnd(err) && b.at < b.info.Size:
+		return b.confirmEarlyEnd()
+	case err == nil, isEnd(err):
+		return err
 	}
-	now, err := statOf(b.file)
-	if err == nil && (now.Size != b.info.Size || !now.Modified.Equal(b.info.Modified)) {
-		err = errcode.Errorf(errcode.SourceChanged, "the file was changed while it was read")
-	}
-	if err != nil {
-		b.rest = nil
-	}
-	return err
+	return refused(endpoint.ConnectionLost(err), "")
 }
 
-// ask requests the next block.
-func (b *body) ask() {
-	from, size := b.next, int(min(int64(b.session.block), b.end-b.next))
-	b.next += int64(size)
-	reply := make(chan answered, 1)
-	b.asked = append(b.asked, reply)
-	go func() {
-		block := b.session.buffers.Get().(*[]byte)
-		n, err := b.file.ReadAt((*block)[:size], from)
-		if n < size && (err == nil || errors.Is(err, io.EOF)) {
-			// The end of the file, or of the connection.
-			if _, err = b.file.Stat(); !isLost(err) {
-				err = errcode.Errorf(errcode.SourceChanged, "the file has become shorter while it was read")
-			}
-		}
-		if n == size {
-			err = nil
-		}
-		reply <- answered{block, n, err}
-	}()
+// isEnd reports whether err is the server's status for the end of a file. The errors of a broken
+// connection wrap io.EOF.
+func isEnd(err error) bool {
+	return err == io.EOF //nolint:errorlint // see above
+}
+
+// confirmEarlyEnd asks again for the byte at which a file has ended before its reported size.
+func (b *body) confirmEarlyEnd() error {
+	at := b.at
+	err := within(b.ctx, func() error {
+		_, err := b.file.ReadAt(make([]byte, 1), at)
+		return err
+	})
+	switch {
+	case isEnd(err):
+		return io.EOF
+	case err == nil:
+		return errcode.Errorf(errcode.Reset, "the server reported the end of the file %d bytes early", b.info.Size-at)
+	}
+	return refused(endpoint.ConnectionLost(err), "")
+}
+
+// request requests the next block. Servers in front of object stores need the requests in order.
+func (b *body) request() {
+	from, size := b.next, int64(b.session.block)
+	if from < b.horizon {
+		size = min(size, b.horizon-from)
+	}
+	b.next += size
+	r := &read{block: b.session.buffers.Get().(*[]byte)}
+	r.done = b.session.requests.start(panics.Func(b.ctx, func() (err error) {
+		r.size, err = b.file.ReadAt((*r.block)[:size], from)
+		return err
+	}))
+	b.pending = append(b.pending, r)
 }
 
 func (b *body) release() {
@@ -116,37 +134,26 @@ func (b *body) release() {
 	}
 }
 
-// take waits for the oldest answer under way.
-func (b *body) take() (a answered, ok bool) {
-	select {
-	case a = <-b.asked[0]:
-		b.asked = b.asked[1:]
-		return a, true
-	case <-b.aborted:
-		return answered{}, false
-	}
+// Stat implements endpoint.FileStream.
+func (b *body) Stat() (endpoint.File, error) {
+	ctx, cancel := context.WithTimeout(b.ctx, openTimeout)
+	defer cancel()
+	now, err := b.stat(ctx)
+	return now, endpoint.ConnectionLost(err)
 }
 
-// Close implements io.Closer. The session can be used again once the answers that are
-// under way have come, for which there is little time.
+// Close implements io.Closer.
 func (b *body) Close() error {
 	b.release()
-	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
-	defer cancel()
-	err := within(ctx, func() error {
-		for _, reply := range b.asked {
-			b.session.buffers.Put((<-reply).block)
-		}
-		if b.file == nil {
+	select {
+	case <-b.aborted:
+	default:
+		if b.retain && (b.err == nil || isEnd(b.err)) {
+			b.client.retain(b.ctx, b.handle)
 			return nil
 		}
-		return b.file.Close()
-	})
-	if err != nil {
-		b.client.end(b.session)
-		return err
 	}
-	b.client.give(b.session)
+	b.client.closeFile(b.ctx, b.handle)
 	return nil
 }
 

@@ -2,7 +2,8 @@
 //
 // [Client] has the methods of endpoint.Client for downloads and of protocol.Client for uploads.
 // Size and modification time are all that tells one version of a file from another; both are
-// compared when a file is opened and again after its last byte.
+// compared when a file is opened and again after its last byte. A file ends where the server
+// reports its end, whatever size it has reported.
 //
 // A server's host key must be pinned by the request or be in a known_hosts file. There is
 // no way to accept any key.
@@ -13,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net/http"
 	"net/url"
 	"strings"
 	"sync"
@@ -56,6 +58,8 @@ type Client struct {
 	turns map[string]chan struct{}
 	// inOrder are the accounts whose uploads have failed with several streams.
 	inOrder map[account]bool
+	// retained are the open files that wait for their next range.
+	retained map[download][]*handle
 }
 
 // New makes a Client.
@@ -63,6 +67,7 @@ func New(config Config) *Client {
 	return &Client{
 		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
 		idle: map[account][]*session{}, links: map[account][]*link{}, turns: map[string]chan struct{}{},
+		retained: map[download][]*handle{},
 	}
 }
 
@@ -75,77 +80,116 @@ func (c *Client) Open(ctx context.Context, req endpoint.Request) (*endpoint.Resp
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
-	b, r, err := c.find(soon, req, u)
+	file := download{c.accountFor(req, u), pathOf(u), ctx.Done()}
+	var r *endpoint.Response
+	if req.Method == http.MethodHead {
+		r, err = c.head(soon, req, file)
+	} else {
+		r, err = c.get(ctx, soon, req, file, u.Host)
+	}
 	if err != nil {
-		return nil, network.Describe(soon, err, u.Host)
+		return nil, network.Describe(soon, refused(err, file.path), u.Host)
 	}
-	r.Body = c.transport.Watch(ctx, u.Host, r.Length, b)
 	return r, nil
-}
-
-// find opens a file. A session that was kept may have ended meanwhile.
-func (c *Client) find(ctx context.Context, req endpoint.Request, u *url.URL) (*body, *endpoint.Response, error) {
-	to := c.accountFor(req, u)
-	for {
-		s, kept, err := c.session(ctx, to)
-		if err != nil {
-			return nil, nil, err
-		}
-		b, r, err := c.open(ctx, s, req, pathOf(u))
-		if err == nil || !kept || !isLost(err) {
-			return b, r, err
-		}
-	}
 }
 
 // pathOf is the path on the server. As in curl, one that begins with /~/ is in the home
 // folder, where a session begins.
 func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 
-// open opens a file in a session, which it takes over.
-func (c *Client) open(ctx context.Context, s *session, req endpoint.Request, path string) (*body, *endpoint.Response, error) {
-	b := &body{client: c, session: s, aborted: make(chan struct{})}
-	err := within(ctx, func() (err error) {
-		if b.file, err = s.sftp.Open(path); err != nil {
-			return err
+// inSession runs a request in a session, and returns the session if the request succeeds. A session
+// that was kept may have ended meanwhile.
+func (c *Client) inSession(ctx context.Context, to account, request func(*session) error) (*session, error) {
+	for {
+		s, kept, err := c.session(ctx, to)
+		if err != nil {
+			return nil, err
 		}
-		b.info, err = statOf(b.file)
-		return err
-	})
-	if err != nil && ctx.Err() != nil || isLost(err) {
-		c.end(s)
-		return nil, nil, err
-	}
-	var r *endpoint.Response
-	if err == nil {
-		var e *errcode.Error
-		if r, e = b.info.Answer(req); e != nil {
-			err = e
+		switch err = within(ctx, func() error { return request(s) }); {
+		case err == nil:
+			return s, nil
+		case isRefusal(err):
+			c.give(s)
+			return nil, err
+		}
+		if c.end(s); !kept || !isLost(err) {
+			return nil, err
 		}
 	}
-	if err != nil {
-		_ = b.Close()
-		return nil, nil, refused(err, path)
-	}
-	r.Exact = true
-	b.at, b.next, b.end = r.Offset, r.Offset, r.Offset+r.Length
-	return b, r, nil
 }
 
-// statOf says what the server does of an open file.
-func statOf(file *sftp.File) (endpoint.File, error) {
-	info, err := file.Stat()
+// head describes a file without opening it: a mailbox lets a file be opened only once.
+func (c *Client) head(ctx context.Context, req endpoint.Request, file download) (*endpoint.Response, error) {
+	var attributes fs.FileInfo
+	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
+		attributes, err = s.sftp.Stat(file.path)
+		return err
+	})
+	info := endpoint.UnknownFile
+	if err == nil {
+		c.give(s)
+		info, err = describe(attributes)
+	}
+	if err != nil && (!isRefusal(err) || errors.Is(err, fs.ErrNotExist)) {
+		return nil, err
+	}
+	r, e := info.Answer(req)
+	if e != nil {
+		return nil, e
+	}
+	r.Body = http.NoBody
+	return r, nil
+}
+
+// get opens a range of a file. Soon bounds the opening, ctx the reading.
+func (c *Client) get(ctx, soon context.Context, req endpoint.Request, file download, host string) (*endpoint.Response, error) {
+	h, info, err := c.openFile(soon, file)
 	if err != nil {
-		return endpoint.File{}, err
+		return nil, err
 	}
-	if !info.Mode().IsRegular() {
-		return endpoint.File{}, errcode.Errorf(errcode.Status, "this is no file, but a folder or something else")
+	r, e := info.Answer(req)
+	if e != nil {
+		c.closeFile(soon, h)
+		return nil, e
 	}
-	found := endpoint.File{Size: info.Size()}
-	if info.ModTime().Unix() > 0 { // else the server does not tell it
-		found.Modified = info.ModTime()
+	r.Exact = true
+	b := &body{
+		ctx: ctx, client: c, handle: h, info: info, aborted: make(chan struct{}),
+		at: r.Offset, next: r.Offset, horizon: r.Offset + r.Length, toEnd: info.ReadsToEnd(r),
+		retain: req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly(),
 	}
-	return found, nil
+	if b.toEnd {
+		b.horizon = max(info.Size, 0)
+	}
+	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
+		return nil, e
+	}
+	return r, nil
+}
+
+// openFile opens and describes a file, or takes a handle that was retained for it.
+func (c *Client) openFile(ctx context.Context, file download) (*handle, endpoint.File, error) {
+	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
+		if info, err := h.stat(ctx); err == nil {
+			return h, info, nil
+		}
+		c.end(h.session)
+	}
+	h := &handle{path: file.path}
+	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
+		h.file, err = s.sftp.Open(file.path)
+		return err
+	})
+	if err != nil {
+		return nil, endpoint.File{}, err
+	}
+	h.session = s
+	info, err := h.stat(ctx)
+	if err != nil {
+		c.closeFile(ctx, h)
+		return nil, info, err
+	}
+	return h, info, nil
 }
 
 // refused says why a server does not let a file be read.

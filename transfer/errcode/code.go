@@ -132,6 +132,7 @@ const (
 	SourceChanged Code = "source.changed"
 	OtherCopy     Code = "source.other_copy"
 	WebPage       Code = "source.web_page"
+	WrongSize     Code = "source.wrong_size"
 	Mismatch      Code = "checksum.mismatch"
 	SizeExceeded  Code = "size.exceeded"
 	SizeShort     Code = "size.short"

@@ -1,0 +1,41 @@
+package transfer
+
+import (
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// provesVersion reports whether a response that does not contradict the stored bytes may be joined
+// to them. A response from byte 0 on was requested without a validator, so it must bring its own.
+// A file server must report the size too, because the end of the file is checked there.
+func (m *machine) provesVersion(ev Opened) bool {
+	switch {
+	case ev.Offset > 0:
+		return true
+	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && locator.OnFileServer(m.SourceURL()):
+		return false
+	}
+	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
+}
+
+// allStored continues when the last part is stored. A file on an SFTP or FTP server can be rewritten
+// in place while several connections read it, and the connection that checks the end of the file
+// need not be the last to finish, unless the parts were read in order.
+func (m *machine) allStored(inOrder bool) {
+	if !inOrder && locator.OnFileServer(m.SourceURL()) && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
+		m.do(CheckSource{})
+		return
+	}
+	m.finish()
+}
+
+func (m *machine) onSourceChecked(ev SourceChecked) {
+	switch {
+	case !m.running():
+	case ev.Err == nil, ev.Err.Code == errcode.SourceMissing, ev.Err.Code == errcode.Status:
+		// A file that is gone or may not be opened again, as in a mailbox, has no other version.
+		m.finish()
+	default:
+		m.onSourceFailed(ev.Err)
+	}
+}

@@ -1,0 +1,52 @@
+package transfer
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+	"godwit/transfer/request"
+)
+
+func TestFileIsCheckedAfterItsLastPart(t *testing.T) {
+	// lastPart stores the first of two parts, after the second one.
+	lastPart := func(source string, inOrder bool) (*State, []Effect) {
+		s := &State{
+			Phase: PhaseRunning, Spec: request.Spec{Source: source, Size: -1, Retries: 3},
+			Gen: Generation{Number: 1, Resumable: true, Plan: parts.Plan{Size: 20, PartSize: 10}, Upload: UploadRef{Name: "a", ID: "u"}},
+		}
+		s.Gen.Ledger.Add(parts.Part{Number: 2, Offset: 10, Size: 10})
+		effects, _ := s.Apply(PartStored{Part: parts.Part{Number: 1, Size: 10}, InOrder: inOrder}, Context{})
+		return s, effects
+	}
+	for source, inOrder := range map[string]bool{"https://h/a": false, "sftp://h/a": true} {
+		if s, _ := lastPart(source, inOrder); s.Phase != PhaseCompleting {
+			t.Errorf("%s is %s", source, s.Phase)
+		}
+	}
+	for _, tc := range []struct {
+		code errcode.Code
+		want Phase
+		kept int64
+	}{
+		{"", PhaseCompleting, 20},
+		{errcode.SourceMissing, PhaseCompleting, 20},
+		{errcode.Reset, PhaseQueued, 20},
+		{errcode.Login, PhaseFailed, 20},
+		{errcode.SourceChanged, PhaseRunning, 0},
+	} {
+		s, effects := lastPart("ftp://h/a", false)
+		if s.Phase != PhaseRunning || !slices.Contains(effects, Effect(CheckSource{})) {
+			t.Fatalf("the transfer is %s, with %v", s.Phase, effects)
+		}
+		checked := SourceChecked{}
+		if tc.code != "" {
+			checked.Err = errcode.Errorf(tc.code, "no")
+		}
+		if _, err := s.Apply(checked, Context{Now: time.Unix(1, 0)}); err != nil || s.Phase != tc.want || s.Gen.Ledger.Bytes() != tc.kept {
+			t.Errorf("after %q the transfer is %s with %d bytes: %v", tc.code, s.Phase, s.Gen.Ledger.Bytes(), err)
+		}
+	}
+}
