@@ -20,7 +20,9 @@ func TestFileServersThroughTheProxyOfTheEnvironment(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(served, "f"), []byte("content"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	named := func(addr string) string { return "bob:sesame@" + strings.Replace(addr, "127.0.0.1", "files.invalid", 1) }
+	named := func(addr string) string {
+		return "bob:sesame@" + strings.Replace(addr, "127.0.0.1", "files.invalid", 1)
+	}
 	sftpServer := sftptest.New(t, served, nil)
 	ftpURL, sftpURL := "ftp://"+named(ftptest.New(t, served).Addr), "sftp://"+named(sftpServer.Addr)+"/~"
 	hostKey := "--host-key=" + ssh.FingerprintSHA256(sftpServer.HostKey)

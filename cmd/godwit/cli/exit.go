@@ -123,6 +123,7 @@ func (a *App) ReportError(err error) int {
 		return 0
 	}
 	m := Describe(err)
+	m.Message = terminal.MaskArguments(m.GetMessage(), a.Args)
 	if a.Format == JSON || asksForJSON(a.Args, a.Lookup) {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 		return ExitOf(m.GetCode())

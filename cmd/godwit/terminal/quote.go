@@ -2,8 +2,12 @@ package terminal
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"godwit/transfer/locator"
 )
 
 // SameCommand returns the command that continues an interrupted get or put: the same one, quoted
@@ -15,28 +19,50 @@ func SameCommand(args []string) string {
 	return "godwit " + QuoteAll(args)
 }
 
-// mayBeSecret tells arguments that can carry a credential: headers, parts of
-// forms, logins, proxies, and URLs with a query or with userinfo.
+// secretShorthand matches -H, -F, -u and -x, also after other short flags, as in -qu.
+var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFux]`)
+
+// mayBeSecret reports whether an argument can carry a credential: headers, parts of forms, logins,
+// proxies, resolvers, and URLs with a query or with userinfo.
 func mayBeSecret(arg string) bool {
-	for _, flag := range []string{"--header", "--form", "--user", "--proxy"} {
-		if arg == flag || strings.HasPrefix(arg, flag+"=") {
-			return true
-		}
+	name, _, _ := strings.Cut(arg, "=")
+	if slices.Contains([]string{"--header", "--s3-header", "--form", "--user", "--proxy", "--resolver"}, name) || secretShorthand.MatchString(arg) {
+		return true
 	}
-	for _, short := range []string{"-H", "-F", "-u", "-x"} {
-		if strings.HasPrefix(arg, short) {
-			return true
-		}
+	value := flagValue(arg)
+	if !strings.Contains(value, "://") {
+		return secretInURL.MatchString(value)
 	}
-	_, value, found := strings.Cut(arg, "=")
-	if strings.HasPrefix(arg, "--") && found {
-		arg = value
-	}
-	if !strings.Contains(arg, "://") {
-		return false
-	}
-	u, err := url.Parse(arg)
+	u, err := url.Parse(value)
 	return err != nil || u.User != nil || u.RawQuery != "" || u.Fragment != ""
+}
+
+// flagValue returns the value of "--name=value", and other arguments unchanged.
+func flagValue(arg string) string {
+	if _, value, found := strings.Cut(arg, "="); found && strings.HasPrefix(arg, "--") {
+		return value
+	}
+	return arg
+}
+
+// secretInURL matches a URL with a password or a query, also if its scheme is missing.
+var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
+
+// MaskArguments removes passwords and queries from the arguments that a message repeats. A mistake
+// can put a URL anywhere: in the place of a command, a file or a number.
+func MaskArguments(message string, args []string) string {
+	for _, arg := range args {
+		value := flagValue(arg)
+		if !secretInURL.MatchString(value) || locator.InStore(value) {
+			continue
+		}
+		shown := locator.RedactURL(value)
+		if !strings.Contains(value, "://") {
+			shown = strings.TrimPrefix(locator.RedactURL("http://"+value), "http://")
+		}
+		message = strings.NewReplacer(strconv.Quote(value), strconv.Quote(shown), value, shown).Replace(message)
+	}
+	return message
 }
 
 // QuoteAll writes arguments so that a POSIX shell reads the same ones.

@@ -1,6 +1,7 @@
 package terminal
 
 import (
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
@@ -20,6 +21,9 @@ func TestSameCommandKeepsSecrets(t *testing.T) {
 		{"get", "http://u:sesame@h/x"},
 		{"get", "--mirror=http://h/x?sesame", "http://h/x"},
 		{"get", "http://h/%zz:sesame"},
+		{"get", "http://h/x", "-qu", "bob:sesame"},
+		{"get", "h.example/x?sig=sesame"},
+		{"get", "http://h/x", "--resolver", "https://h/sesame"},
 		{"put", "--form", "password=sesame", "http://h/x"},
 		{"put", "--form=password=sesame", "http://h/x"},
 		{"put", "-Fpassword=sesame", "http://h/x"},
@@ -44,5 +48,23 @@ func TestQuoteComesBack(t *testing.T) {
 	out, err := exec.Command(sh, "-c", `printf '%s\0' `+QuoteAll(words)).Output()
 	if err != nil || string(out) != strings.Join(words, "\x00")+"\x00" {
 		t.Errorf("%q came back as %q, %v", words, out, err)
+	}
+}
+
+func TestMaskArguments(t *testing.T) {
+	for arg, want := range map[string]string{
+		"https://bob:pw@h/f?sig=s": "https://h/f",
+		"https://h/\"f?s":          "https://h/\"f",
+		"bob:pw@h/f":               "h/f",
+		"h.example/f?sig=s":        "h.example/f",
+		"sftp://bob@h:22/a@b":      "sftp://bob@h:22/a@b",
+		"bob@h:dir/f":              "bob@h:dir/f",
+		"s3://bucket/what?x=1":     "s3://bucket/what?x=1",
+		"dir/what?.txt":            "dir/what?.txt",
+	} {
+		got := MaskArguments(fmt.Sprintf("%s, %[1]q", arg), []string{"get", "--input-file=" + arg})
+		if want := fmt.Sprintf("%s, %[1]q", want); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
 	}
 }
