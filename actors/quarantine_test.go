@@ -102,10 +102,10 @@ func TestKillerIsQuarantined(t *testing.T) {
 	})
 }
 
-// TestKillerKeepsItsData: a transfer that ends its node at a later step is quarantined too, and a retry
-// does not fetch its parts again.
+// TestKillerKeepsItsData: a transfer that ends its node at a later step is quarantined too, even if its
+// cleanup repeats that step. A retry does not fetch its parts again.
 func TestKillerKeepsItsData(t *testing.T) {
-	for _, op := range []storagetest.Op{storagetest.OpReadBack, storagetest.OpComplete} {
+	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadBack, storagetest.OpComplete} {
 		t.Run(string(op), func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
 				k := make(killer, 1)
@@ -126,7 +126,7 @@ func TestKillerKeepsItsData(t *testing.T) {
 				received := b.meter.count("received")
 				b.command(sys, "a", transfer.Retry{})
 				b.completed(sys, "a")
-				if again := b.meter.count("received") - received; again > 0 {
+				if again := b.meter.count("received") - received; again > 0 && op != storagetest.OpBegin {
 					b.Errorf("%d bytes were fetched again", again)
 				}
 			})

@@ -102,6 +102,10 @@ func (m *machine) countDeath(died bool) {
 		s.Bytes = max(s.Bytes, m.movedBytes())
 	}
 	s.OnTrial = false
+	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
+		// The cleanup may end nodes as the transfer did. Leftovers are the smaller harm.
+		m.Garbage, m.MaybeBegun = nil, false
+	}
 }
 
 // clearSuspicion resets the count. That is worth a write of its own only if the next death would
