@@ -198,13 +198,14 @@ func TestUploadWritesInOrder(t *testing.T) {
 
 func TestUploadResumes(t *testing.T) {
 	const size, cut = 5 << 20, 3 << 20 // the first 2 MiB are synced
+	const lost = 200_000               // where zeros begin after the synced bytes
 	zero := func(b *inbox) {
 		f, err := os.OpenFile(b.partial(), os.O_WRONLY, 0)
 		if err != nil {
 			b.t.Fatal(err)
 		}
 		defer f.Close()
-		if _, err := f.WriteAt(make([]byte, 100), b.Session.Synced+1000); err != nil {
+		if _, err := f.WriteAt(make([]byte, 100), b.Session.Synced+lost); err != nil {
 			b.t.Fatal(err)
 		}
 	}
@@ -255,7 +256,7 @@ func TestUploadResumes(t *testing.T) {
 	}{
 		"after what is read back":      {then: func(*inbox) {}, sent: size - cut},
 		"without fsync":                {noSync: true, then: func(*inbox) {}, sent: size - cut},
-		"before bytes that were lost":  {then: zero, sent: size - 2<<20 - 1000},
+		"before bytes that were lost":  {then: zero, sent: size - 2<<20 - lost},
 		"lost without fsync":           {noSync: true, then: zero, sent: size},
 		"after synced bytes":           {then: unreadable, sent: size - 2<<20},
 		"neither synced nor readable":  {noSync: true, then: unreadable, sent: size},
