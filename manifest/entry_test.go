@@ -174,6 +174,11 @@ func TestTablesOfArchives(t *testing.T) {
 	checkList(t, `["s3://bucket/a", {"url": "http://h/b", "size": "17", "html_url": "http://h/blob/b"}]`, "s3://bucket/a, http://h/b 17")
 }
 
+func TestCellsWithLineBreaks(t *testing.T) {
+	checkList(t, "url,note,md5\nhttp://h/a,\"see\n\nhttp://h/\"\"x\"\"\",MD5HEX\nhttp://h/b,5\" disk,MD5HEX\nhttp://h/c,3\" disk,\n",
+		"http://h/a md5:MD5HEX, http://h/b md5:MD5HEX, http://h/c")
+}
+
 func TestBaseAndGzip(t *testing.T) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)

@@ -23,12 +23,37 @@ type lineParser struct {
 func (b *builder) parseLines(text string) error {
 	p := lineParser{builder: b, separator: '\t'}
 	lines := strings.Split(text, "\n")
-	for i := p.findHeading(lines); i < len(lines); i++ {
-		if err := p.line(i+1, lines[i]); err != nil {
+	for i := p.findHeading(lines); i < len(lines); {
+		n := p.rowLength(lines[i:])
+		if err := p.line(i+1, strings.Join(lines[i:i+n], "\n")); err != nil {
 			return locate(err, "line", i+1)
 		}
+		i += n
 	}
 	return nil
+}
+
+// maxRowLines is the number of lines in which the end of a quoted cell is looked for.
+const maxRowLines = 100
+
+// rowLength returns the number of lines of the first row. A quoted cell of a table may have line
+// breaks.
+func (p *lineParser) rowLength(lines []string) int {
+	if len(p.columns) < 2 || !strings.Contains(lines[0], `"`) || strings.HasPrefix(lines[0], "#") {
+		return 1
+	}
+	r := csv.NewReader(strings.NewReader(lines[0]))
+	r.Comma = p.separator
+	if _, err := r.Read(); !errors.Is(err, csv.ErrQuote) {
+		return 1
+	}
+	text := strings.Join(lines[:min(len(lines), maxRowLines)], "\n")
+	r = csv.NewReader(strings.NewReader(text))
+	r.Comma = p.separator
+	if cells, err := r.Read(); err != nil || len(cells) != len(p.columns) {
+		return 1
+	}
+	return strings.Count(strings.TrimSuffix(text[:r.InputOffset()], "\n"), "\n") + 1
 }
 
 // isBlank reports whether a character around a text is ignored: white space, also that of web

@@ -125,6 +125,9 @@ func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error
 	if i := slices.IndexFunc(list.Entries, func(e manifest.Entry) bool { return e.Dest == "-" }); i >= 0 {
 		return nil, failure.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
 	}
+	if len(list.Entries) == 0 && !g.Quiet.Quiet {
+		g.warn("the list names no download")
+	}
 	all, err := g.requests(list.Entries)
 	if err != nil {
 		return nil, err
