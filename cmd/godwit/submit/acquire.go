@@ -130,6 +130,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			found, err = uncached.acquireDownload(ctx, want)
 		}
 		if err == nil && found.done {
+			err = verifySize(q.s, found.t, want)
+		}
+		if err == nil && found.done {
 			err = addDigest(ctx, q.s, found.t, want)
 		}
 		return found, err
@@ -154,6 +157,8 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		found, over, err := q.runStep(ctx, got, same)
 		if err == nil && found.done && q.onlyNewer {
 			found, over, err = q.findResult(ctx, got, want)
+		} else if err == nil && found.done {
+			err = verifyChecksums(ctx, q.s, found.t, want)
 		}
 		if err != nil || !over {
 			return found, err

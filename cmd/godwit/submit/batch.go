@@ -176,6 +176,9 @@ func (b *batch) follow(ctx context.Context, chunk []*outcome) {
 		}
 		b.d.Show(t)
 	}
+	for _, o := range byID {
+		o.err = verifyKept(ctx, b.s, o.last, o.want)
+	}
 }
 
 // report prints the results of all transfers and returns the command's error.

@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -39,8 +38,8 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	if err != nil || !found.done {
 		return found, err
 	}
-	if right, err := matchesChecksum(ctx, q.s, found.t, want); err != nil || !right {
-		return acquired{}, cmp.Or(err, wrongChecksum(want))
+	if err := verifyChecksums(ctx, q.s, found.t, want); err != nil {
+		return acquired{}, err
 	}
 	return found, nil
 }

@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
@@ -36,8 +34,8 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	if err != nil || !inPlace {
 		return acquired{}, true, err
 	}
-	if right, err := matchesChecksum(ctx, q.s, last, want); err != nil || !right {
-		return acquired{}, false, cmp.Or(err, wrongChecksum(want))
+	if err := verifyChecksums(ctx, q.s, last, want); err != nil {
+		return acquired{}, false, err
 	}
 	// The id follows from both ends.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
@@ -79,28 +77,6 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 	return path
 }
 
-func wrongChecksum(want *pb.Transfer) error {
-	return &failure.Error{
-		Code: string(errcode.Mismatch), Message: address.Printable(want.GetDestination().GetUrl()) + " is there, but does not have the checksum that was declared",
-		Advice: "To fetch it again: add --if-exists overwrite.",
-	}
-}
-
-// matchesChecksum reports whether the result of a completed transfer has the declared checksum, if there
-// is one. A file of this machine is read; anything else only if the transfer has not checked it.
-func matchesChecksum(ctx context.Context, s *session.Session, last, want *pb.Transfer) (bool, error) {
-	declared := declaredChecksum(want.GetChecksums())
-	if declared.Digits == "" {
-		return true, nil
-	}
-	path := localFile(s, want)
-	if checked := declaredChecksum(last.GetChecksums()); path == "" && checked.Algorithm == declared.Algorithm && checked.Digits != "" && !keptWhatExisted(last) {
-		return checked == declared, nil
-	}
-	digits, err := digestOf(ctx, s, last, path, declared.Algorithm)
-	return err == nil && declared.Digits == digits, err
-}
-
 // addDigest computes the wanted digest of a result that was there already, if its transfer has not.
 func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer) error {
 	if want.GetDigest() == "" || found.GetChecksums().GetSha256() != "" {
@@ -139,16 +115,6 @@ func readFile(path string, into io.Writer) error {
 	defer f.Close()
 	_, err = io.Copy(into, f)
 	return err
-}
-
-// declaredChecksum returns the one checksum that a transfer declares, or has checked.
-func declaredChecksum(c *pb.Checksums) content.Checksum {
-	for name, digits := range map[string]string{"sha512": c.GetSha512(), "sha384": c.GetSha384(), "sha1": c.GetSha1(), "md5": c.GetMd5()} {
-		if digits != "" {
-			return content.Checksum{Algorithm: name, Digits: digits}
-		}
-	}
-	return content.Checksum{Algorithm: "sha256", Digits: c.GetSha256()}
 }
 
 // keptWhatExisted reports whether a transfer has ended because of --if-exists skip.

@@ -89,6 +89,9 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 		j.printNextSteps(s, last, err)
 		return err
 	}
+	if err := verifyKept(ctx, s, last, want); err != nil {
+		return err
+	}
 	return j.finish(last, time.Since(started), progress.Position(last)-before)
 }
 

@@ -1,0 +1,82 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/session"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+)
+
+// verifyKept checks a destination that a download has kept because of --if-exists skip. The node has
+// not read it.
+func verifyKept(ctx context.Context, s *session.Session, t, want *pb.Transfer) error {
+	if !keptWhatExisted(t) || t.GetDirection() == pb.Transfer_UPLOAD {
+		return nil
+	}
+	if err := verifyChecksums(ctx, s, t, want); err != nil {
+		return err
+	}
+	return verifySize(s, t, want)
+}
+
+// verifySize returns an error unless the result of a completed download has the declared size, if
+// there is one. The size of a kept destination is known only on this machine.
+func verifySize(s *session.Session, t, want *pb.Transfer) error {
+	if want.ExpectedSize == nil {
+		return nil
+	}
+	size := t.GetProgress().GetBytesDone()
+	if info, err := os.Stat(localFile(s, want)); err == nil {
+		size = info.Size()
+	} else if keptWhatExisted(t) {
+		return nil
+	}
+	if size == want.GetExpectedSize() {
+		return nil
+	}
+	code := errcode.SizeShort
+	if size > want.GetExpectedSize() {
+		code = errcode.SizeExceeded
+	}
+	return &failure.Error{
+		Code: string(code), Advice: "Correct the size in the list, or remove the file.",
+		Message: fmt.Sprintf("%s is there and has %d bytes, but %d were declared", address.Printable(want.GetDestination().GetUrl()), size, want.GetExpectedSize()),
+	}
+}
+
+// verifyChecksums returns an error unless the result of a completed download has all declared
+// checksums. A file of this machine is read; anything else only if the transfer has not checked it.
+func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer) (err error) {
+	if t.GetDirection() == pb.Transfer_UPLOAD {
+		return nil
+	}
+	path, checked := localFile(s, want), digestsOf(t.GetChecksums())
+	for algorithm, declared := range digestsOf(want.GetChecksums()) {
+		if declared == "" {
+			continue
+		}
+		found := checked[algorithm]
+		if found == "" || path != "" || keptWhatExisted(t) {
+			if found, err = digestOf(ctx, s, t, path, algorithm); err != nil {
+				return err
+			}
+		}
+		if found != declared {
+			return &failure.Error{
+				Code: string(errcode.Mismatch), Advice: "To fetch it again: add --if-exists overwrite.",
+				Message: address.Printable(want.GetDestination().GetUrl()) + " is there, but does not have the checksum that was declared",
+			}
+		}
+	}
+	return nil
+}
+
+// digestsOf returns the hexadecimal digests by algorithm; a missing digest is "".
+func digestsOf(c *pb.Checksums) map[string]string {
+	return map[string]string{"sha512": c.GetSha512(), "sha384": c.GetSha384(), "sha256": c.GetSha256(), "sha1": c.GetSha1(), "md5": c.GetMd5()}
+}
