@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,6 +27,11 @@ var seededBugs = []struct {
 	{"other_content", "S2", []string{"origin.change"}},
 	{"webhook_id", "S5", []string{"receiver.refused"}},
 	{"blind_write", "S3", []string{"kill"}},
+}
+
+// protocolBugs are patches too, with the property test of package protocols that must find each.
+var protocolBugs = map[string]string{
+	"end_of_data": "ftp-down", "trusted_size": "sftp-down", "other_resource": "http-down", "unsynced_bytes": "sftp-up",
 }
 
 // patched returns the file that a patch changes, below the root of the module,
@@ -67,10 +73,15 @@ func TestSeededBugsApply(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	for name := range protocolBugs {
+		if _, _, err := patched(name); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
-// buildSeeded compiles godwit with a bug.
-func buildSeeded(t *testing.T, name string) string {
+// overlayWith returns the file for the -overlay flag of the go command that adds a bug.
+func overlayWith(t *testing.T, name string) string {
 	t.Helper()
 	file, text, err := patched(name)
 	if err != nil {
@@ -91,7 +102,13 @@ func buildSeeded(t *testing.T, name string) string {
 			t.Fatal(err)
 		}
 	}
-	bin, err := nodes.Build(t.Context(), folder, "-overlay", overlay)
+	return overlay
+}
+
+// buildSeeded compiles godwit with a bug.
+func buildSeeded(t *testing.T, name string) string {
+	t.Helper()
+	bin, err := nodes.Build(t.Context(), t.TempDir(), "-overlay", overlayWith(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,6 +129,19 @@ func TestSeededBugsAreSeen(t *testing.T) {
 			}
 			if !slices.ContainsFunc(r.Violations(), func(v string) bool { return strings.HasPrefix(v, b.promise+" ") }) {
 				t.Errorf("the bug was not seen:\n%s", r.String())
+			}
+		})
+	}
+}
+
+func TestProtocolBugsAreSeen(t *testing.T) {
+	long(t)
+	for name, subject := range protocolBugs {
+		t.Run(name, func(t *testing.T) {
+			out, err := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlayWith(t, name),
+				"./protocols", "-run", "Property/"+subject, "-cases", "2000").CombinedOutput()
+			if err == nil || !strings.Contains(string(out), "success with") {
+				t.Errorf("the bug was not seen: %v\n%s", err, out)
 			}
 		})
 	}

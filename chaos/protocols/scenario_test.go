@@ -1,0 +1,238 @@
+package protocols
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// partSize cuts the larger files of the tests into several parts.
+const partSize = 64 << 10
+
+// noise is where the content of all files is taken from.
+var noise = func() []byte {
+	b := make([]byte, 12<<20)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(b) // never fails
+	return b
+}()
+
+// Ways to misreport a size or a time.
+const (
+	truthful = ""
+	absent   = "absent"
+	zero     = "zero"
+	smaller  = "smaller"
+	larger   = "larger"
+	// recent is a time that two versions may share, future one from a wrong clock. An unstable time
+	// is another in each response.
+	recent   = "recent"
+	future   = "future"
+	unstable = "unstable"
+)
+
+// faults describes what goes wrong in one case.
+type faults struct {
+	Size int64
+	// Cuts are offsets in the file. Each ends the first response or request that reaches it.
+	Cuts []int64
+	// Variant chooses among the ways in which a protocol's server cuts or changes.
+	Variant          int
+	SizeLie, TimeLie string
+	// ChangeAfter is after how many moved bytes the source gets new content of NewSize bytes, or
+	// negative for never. With InPlace, open responses deliver the new bytes.
+	ChangeAfter, NewSize int64
+	InPlace              bool
+	// Refuse is the optional request that is refused: always, or only its RefuseNth use.
+	Refuse    string
+	RefuseNth int
+	// Checksum declares the digest of the first version.
+	Checksum    bool
+	Connections int
+}
+
+func pick[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values))] }
+
+// offset draws a byte of a file, often near its ends and the ends of its parts.
+func offset(r *rand.Rand, size int64) int64 {
+	at := r.Int64N(size + 1)
+	return max(0, min(size, pick(r, at, at, at, 0, 1, size-1, size, at/partSize*partSize)))
+}
+
+func drawSize(r *rand.Rand) int64 {
+	return pick(r, r.Int64N(3), r.Int64N(5000), r.Int64N(100<<10), 256<<10+r.Int64N(3)-1,
+		partSize*(5+r.Int64N(3)), 260<<10+r.Int64N(200<<10), 260<<10+r.Int64N(200<<10))
+}
+
+// drawFaults draws each kind of fault independently.
+func drawFaults(r *rand.Rand, size int64, optional []string) faults {
+	f := faults{Size: size, Variant: r.IntN(60), ChangeAfter: -1, Checksum: r.IntN(10) == 0, Connections: pick(r, 0, 0, 1, 4)}
+	for range pick(r, 0, 1, 1, 2, 3) {
+		if at := offset(r, f.Size); !slices.Contains(f.Cuts, at) {
+			f.Cuts = append(f.Cuts, at)
+		}
+	}
+	slices.Sort(f.Cuts)
+	if r.IntN(3) == 0 {
+		f.SizeLie = pick(r, absent, zero, smaller, larger)
+	}
+	if r.IntN(4) == 0 {
+		f.TimeLie = pick(r, absent, recent, future, unstable)
+	}
+	if r.IntN(3) == 0 {
+		f.ChangeAfter, f.NewSize, f.InPlace = offset(r, f.Size), pick(r, f.Size, f.Size, drawSize(r)), r.IntN(2) == 0
+	}
+	if r.IntN(3) == 0 {
+		f.Refuse, f.RefuseNth = pick(r, optional...), pick(r, 0, 0, 1, 2, 3)
+	}
+	return f
+}
+
+func (f *faults) changes() bool { return f.ChangeAfter >= 0 }
+
+// scenario is one case, with the state that its server keeps.
+type scenario struct {
+	faults
+	name string
+	// versions are the contents of the source before and after its change.
+	versions [2][]byte
+	began    time.Time
+	// onChange, if not nil, is called when the source changes.
+	onChange func()
+	// handedOut: the source was opened.
+	handedOut atomic.Bool
+	// receiving guards sessions, the uploads by tus.
+	receiving sync.Mutex
+	sessions  map[string]*tusSession
+
+	mu      sync.Mutex // guards what follows
+	version int
+	moved   int64
+	cuts    []int64
+	uses    int
+	stats   int
+	// files are what an upload has left on the server, by name.
+	files map[string]*storedFile
+}
+
+func newScenario(seed uint64, f faults) *scenario {
+	from := int64(seed % 1000)
+	return &scenario{
+		faults: f, name: fmt.Sprint("case", seed), began: time.Now(), cuts: slices.Clone(f.Cuts), files: map[string]*storedFile{},
+		sessions: map[string]*tusSession{},
+		versions: [2][]byte{noise[from:][:f.Size], noise[from+1<<20:][:f.NewSize]},
+	}
+}
+
+// current returns the version that the source has now.
+func (s *scenario) current() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.version
+}
+
+// refuses reports whether the server refuses this use of a request.
+func (s *scenario) refuses(request string) bool {
+	if request != s.Refuse {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.uses++
+	return s.RefuseNth == 0 || s.uses == s.RefuseNth
+}
+
+// move accounts for n bytes from an offset on. It returns how many of them pass before a cut.
+func (s *scenario) move(from, n int64) (passed int64, cut bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.IndexFunc(s.cuts, func(at int64) bool { return from <= at && at <= from+n }); i >= 0 {
+		n, cut = s.cuts[i]-from, true
+		s.cuts = slices.Delete(s.cuts, i, i+1)
+	}
+	if s.moved += n; s.changes() && s.version == 0 && s.moved >= s.ChangeAfter {
+		s.version = 1
+		if s.onChange != nil {
+			s.onChange()
+		}
+	}
+	return n, cut
+}
+
+// read returns up to n bytes of a file that was opened in a version, and whether a cut follows them.
+func (s *scenario) read(opened int, from, n int64) (data []byte, cut bool) {
+	content := s.versions[s.visible(opened)]
+	data = content[min(from, int64(len(content))):]
+	n, cut = s.move(from, min(n, int64(len(data))))
+	return data[:n], cut
+}
+
+// visible returns the version that a file has which was opened in a version.
+func (s *scenario) visible(opened int) int {
+	if s.InPlace {
+		return s.current()
+	}
+	return opened
+}
+
+// reportedSize returns what the server reports for a size; negative for nothing.
+func (s *scenario) reportedSize(size int) int64 {
+	switch s.SizeLie {
+	case absent:
+		return -1
+	case zero:
+		return 0
+	case smaller:
+		return int64(max(0, size-1-size*(s.Variant%5)/5))
+	case larger:
+		return int64(size + 1 + size*(s.Variant%5)/5)
+	}
+	return int64(size)
+}
+
+// reportedTime returns what the server reports as the time of a version; zero for nothing. The new
+// version is the older one in half of the cases.
+func (s *scenario) reportedTime(version int) time.Time {
+	step := time.Duration(version*(1-s.Variant%2*2)) * time.Second
+	switch s.TimeLie {
+	case absent:
+		return time.Time{}
+	case recent:
+		return s.began.Add(step)
+	case future:
+		return s.began.Add(9*time.Hour + step)
+	case unstable:
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.stats++
+		step = time.Duration(s.stats) * time.Second
+	}
+	return time.Date(2020, 1, 2, 3, 4, 5, 0, time.UTC).Add(step)
+}
+
+// storedFile is a file that an upload writes.
+type storedFile struct {
+	data []byte
+	// synced is how many bytes are on the disk.
+	synced int
+}
+
+func (f *storedFile) writeAt(p []byte, at int) {
+	if missing := at + len(p) - len(f.data); missing > 0 {
+		f.data = append(f.data, make([]byte, missing)...)
+	}
+	copy(f.data[at:], p)
+	f.synced = min(f.synced, at)
+}
+
+// uploaded returns the content of a file on the server; false if there is none.
+func (s *scenario) uploaded(name string) ([]byte, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.files[name]; f != nil {
+		return slices.Clone(f.data), true
+	}
+	return nil, false
+}
