@@ -74,6 +74,13 @@ func TestStateBelowAFileRootIsOutOfReach(t *testing.T) {
 	p.add(&pb.Transfer{Source: &pb.Endpoint{Url: server}, Destination: &pb.Endpoint{Url: "file://" + data + "/state2/x"}})
 }
 
+func TestFileRootInsideTheStateFolder(t *testing.T) {
+	o := newOrigin(t)
+	p := newParity(t, func(c *config.Config) { c.StateStore = "dir://" + filepath.Dir(c.FileRoots[0]) })
+	p.create(p.spec("t", o.URL("/f")))
+	p.completed("t", o)
+}
+
 // newParityWithDenied returns a node, and the address of a listener to which it may not connect.
 func newParityWithDenied(t *testing.T) (*parity, string) {
 	t.Helper()

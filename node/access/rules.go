@@ -165,23 +165,32 @@ func (r Rules) checkNear(place, field, does string) *errcode.Error {
 	return denied
 }
 
-// isPrivate reports whether a path names something private or lies below it. Files are compared,
-// not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
+// isPrivate reports whether a path names something private or lies below it. A root inside a private
+// folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
-	var private []os.FileInfo
-	for _, name := range r.Private {
-		if info, err := os.Stat(name); err == nil {
-			private = append(private, info)
-		}
-	}
+	private, root := isOneOf(r.Private), isOneOf(r.Roots)
 	for at := existingPart(path); ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
-		if err == nil && slices.ContainsFunc(private, func(p os.FileInfo) bool { return os.SameFile(p, info) }) {
+		switch {
+		case err == nil && private(info):
 			return true
-		}
-		if at == filepath.Dir(at) {
+		case err == nil && root(info), at == filepath.Dir(at):
 			return false
 		}
+	}
+}
+
+// isOneOf returns a function that reports whether a file is at one of the paths. It compares files,
+// not names, so that symbolic links, mounts and case-insensitive file systems make no difference.
+func isOneOf(paths []string) func(os.FileInfo) bool {
+	var files []os.FileInfo
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			files = append(files, info)
+		}
+	}
+	return func(info os.FileInfo) bool {
+		return slices.ContainsFunc(files, func(file os.FileInfo) bool { return os.SameFile(file, info) })
 	}
 }
 
