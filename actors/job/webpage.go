@@ -2,6 +2,7 @@ package job
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -45,7 +46,7 @@ func (p *pageCheck) judge(ctx context.Context, resp *endpoint.Response, opened t
 	}
 	decode := func(head []byte) []byte { return head }
 	if encoding != "" {
-		decode = webpage.Inflate
+		decode = inflate
 	}
 	response := webpage.Content{Type: resp.ContentType, Head: decode(head)}
 	if opened.Page, opened.PageErr = webpage.Judge(&p.spec, response, nil); opened.Page == webpage.NeedsPrevious {
@@ -93,6 +94,20 @@ func readHead(ctx context.Context, store storage.ObjectStore, name string) ([]by
 		return nil, &storage.Error{Op: "read", Name: name, Kind: storage.ErrUnavailable, Err: err}
 	}
 	return head, nil
+}
+
+// inflate returns the first bytes of the content that head, the start of a gzip stream, encodes.
+// Any other head is returned as it is.
+func inflate(head []byte) []byte {
+	r, err := gzip.NewReader(bytes.NewReader(head))
+	if err != nil {
+		return head
+	}
+	inflated, _ := io.ReadAll(io.LimitReader(r, webpage.HeadSize)) // the stream is cut
+	if len(inflated) == 0 {
+		return head
+	}
+	return inflated
 }
 
 // peek returns the first bytes of a body and puts them back. If they are plain, it reads only until

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"compress/gzip"
 	"context"
 	"fmt"
 	"io"
@@ -173,6 +174,14 @@ func TestGetNoticesWebPage(t *testing.T) {
 	const table, page = "id,name\n", "<!DOCTYPE html><title>Sign in</title>"
 	var loggedOut atomic.Bool
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/b.zip" {
+			w.Header().Set("Content-Type", "text/html")
+			w.Header().Set("Content-Encoding", "gzip")
+			packed := gzip.NewWriter(w)
+			_, _ = io.WriteString(packed, page)
+			_ = packed.Close()
+			return
+		}
 		if loggedOut.Load() {
 			_, _ = io.WriteString(w, page)
 			return
@@ -197,9 +206,9 @@ func TestGetNoticesWebPage(t *testing.T) {
 		{[]string{web.URL + "/a.zip", "-q"}, "warning: a.zip: the server sent an HTML page"},
 		{[]string{web.URL + "/b.zip", "-o", "json"}, `"code": "source.web_page"`},
 		{[]string{web.URL + "/c.zip", web.URL + "/about"}, "c.zip: the server sent an HTML page"},
-		{[]string{web.URL + "/d.zip", "-O", "-"}, page + "warning: standard output: "},
+		{[]string{web.URL + "/d.zip", "-O", "-"}, page + "godwit: warning: standard output: "},
 	} {
-		if code, out := get(t, c.args...); code != 0 || !strings.Contains(out, c.want) || strings.Count(out, "source.web_page") != 1 {
+		if code, out := get(t, c.args...); code != 0 || !strings.Contains(out, c.want) || strings.Count(out, "warning: ") != 1 {
 			t.Errorf("%v: exit code %d:\n%s", c.args, code, out)
 		}
 	}

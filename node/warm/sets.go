@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
+	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/task"
@@ -170,16 +171,16 @@ func (k *Manager) cancel(ctx context.Context, s *warm.State) {
 	all.SetLimit(maxParallel)
 	for _, item := range s.Items {
 		if item.Outcome == "" && item.Transfer != "" {
-			all.Go(func() error {
+			all.Go(panics.Func(ctx, func() error {
 				_, err := k.System.Command(ctx, item.Transfer, transfer.Cancel{By: "warm set " + s.Spec.Name, Reason: "the set was changed or removed"}, "")
 				if err != nil {
 					k.Logger.InfoContext(ctx, "a download of a warm set was not canceled", slog.String("transfer", item.Transfer), slog.Any("error", err))
 				}
 				return nil
-			})
+			}))
 		}
 	}
-	_ = all.Wait() // the functions return no errors
+	_ = all.Wait() // errors and panics have been logged
 }
 
 // cleanUp cancels the downloads of this run, if the set was changed or removed before its record

@@ -126,7 +126,7 @@ var codeTable = [...]Info{
 
 	{SourceChanged, Restart, "PRECONDITION_FAILED", exitFailed, 502, "Wait until the content stays the same, then retry; with a declared checksum godwit need not know."},
 	{OtherCopy, Transient, "PRECONDITION_FAILED", exitFailed, 502, "Wait: the source is asked again, because its servers name the same content differently; a declared checksum makes that harmless."},
-	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the HTML page asks for, then renew the link, login or cookies; to download the page itself, add -H 'Accept: text/html'."},
+	{WebPage, Permanent, "UNEXPECTED_STATUS_CODE", exitFailed, 502, "Open the URL in a browser to see what the page asks for, then renew the link, login or cookies."},
 	{WrongSize, Restart, "UNKNOWN", exitFailed, 502, "Wait: the server reports a wrong size, so the file is read again to its end."},
 	{Mismatch, Permanent, "UNKNOWN", exitMismatch, 502, "Check the declared checksum and the source: nothing was published."},
 	{SizeExceeded, Permanent, "UNKNOWN", exitFailed, 502, "Check the declared size and the source: it sends more."},

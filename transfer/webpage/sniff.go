@@ -2,8 +2,6 @@ package webpage
 
 import (
 	"bytes"
-	"compress/gzip"
-	"io"
 	"slices"
 	"strings"
 )
@@ -34,20 +32,6 @@ func Settled(head []byte) bool {
 	}
 	rest, _ := skipProlog(text(head))
 	return rest != "" && (rest[0] != '<' || strings.Contains(rest, ">"))
-}
-
-// Inflate returns the first bytes of the content that head, the start of a gzip stream, encodes.
-// Any other head is returned as it is.
-func Inflate(head []byte) []byte {
-	r, err := gzip.NewReader(bytes.NewReader(head))
-	if err != nil {
-		return head
-	}
-	inflated, _ := io.ReadAll(io.LimitReader(r, HeadSize)) // the stream is cut
-	if len(inflated) == 0 {
-		return head
-	}
-	return inflated
 }
 
 // isHTML reports whether content starts as HTML does. Labeled says that it is supposed to be HTML.

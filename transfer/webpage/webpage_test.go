@@ -1,9 +1,7 @@
 package webpage
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
 	"strings"
 	"testing"
 
@@ -75,19 +73,6 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestInflate(t *testing.T) {
-	var packed bytes.Buffer
-	w := gzip.NewWriter(&packed)
-	if _, err := w.Write([]byte(page)); err != nil || w.Close() != nil {
-		t.Fatal(err)
-	}
-	for _, head := range [][]byte{packed.Bytes()[:packed.Len()-4], []byte(page)} {
-		if got := Inflate(head); string(got) != page {
-			t.Errorf("Inflate(%q) = %q", head, got)
-		}
-	}
-}
-
 // Whether content is a document does not depend on how its first bytes are split into reads.
 func FuzzSettled(f *testing.F) {
 	for _, seed := range []string{page, archive, table, "\xef\xbb\xbf <!-- <a> --> <html>", "\xfe\xff\x00<\x00b\x00o\x00d\x00y\x00>", "<!doctype\n                html>"} {
@@ -95,7 +80,6 @@ func FuzzSettled(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, head []byte) {
 		head = head[:min(len(head), 256)]
-		Inflate(head)
 		for n := range head {
 			if Settled(head[:n]) && isHTML(head[:n], false) != isHTML(head, false) {
 				t.Fatalf("%q is settled, but %q has another verdict", head[:n], head)

@@ -100,6 +100,11 @@ func printWarmSet(a *cli.App, s *pb.WarmSet) error {
 	for _, warning := range s.GetListWarnings() {
 		a.Warn(warning)
 	}
+	for _, item := range s.GetItems() {
+		if !s.GetRunning() && len(item.GetWarnings()) > 0 {
+			a.Warn(item.GetDestination() + ": " + progress.WarningText(item.GetWarnings()))
+		}
+	}
 	return a.Print(s, func(w io.Writer) { fmt.Fprintf(w, "%s %s\n", terminal.Printable(s.GetName()), warmStatusLine(s)) })
 }
 

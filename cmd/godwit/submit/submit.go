@@ -119,14 +119,10 @@ func (j *Job) alreadyDone(found acquired) error {
 	})
 }
 
-// printWarnings prints the warnings of a completed transfer, even with --quiet. Other formats than
-// the table have them in the result.
+// printWarnings prints the warnings of a completed transfer, even with --quiet.
 func (j *Job) printWarnings(name string, t *pb.Transfer) {
-	if j.App.Format != cli.Table || t.GetStatus() != pb.Transfer_COMPLETED {
-		return
-	}
-	for _, w := range t.GetWarnings() {
-		fmt.Fprintf(j.App.Stderr, "warning: %s: %s\n", name, progress.ErrorText(w))
+	if t.GetStatus() == pb.Transfer_COMPLETED && len(t.GetWarnings()) > 0 {
+		j.App.Warn(name + ": " + progress.WarningText(t.GetWarnings()))
 	}
 }
 
