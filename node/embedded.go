@@ -16,6 +16,7 @@ import (
 	"godwit/node/api"
 	"godwit/node/callers"
 	"godwit/node/config"
+	"godwit/panics"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 )
@@ -208,7 +209,7 @@ func (a *Attachment) introduce(ctx context.Context, plain transport, settings ca
 	if err != nil {
 		return nil, err
 	}
-	context.AfterFunc(ctx, func() { _ = stream.Close() })
+	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = stream.Close() }))
 	conn, upgraded := stream.(io.ReadWriter)
 	if !upgraded {
 		a.client.Transport = toEarlierVersion{plain}

@@ -17,6 +17,7 @@ import (
 
 	"godwit/endpoint"
 	"godwit/endpoint/network"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -66,7 +67,7 @@ func (c *conn) within(ctx context.Context) (done func()) {
 	c.dialer.ctx = ctx
 	deadline, _ := ctx.Deadline()
 	_ = control.SetDeadline(deadline) // it fails where everything else will
-	stop := context.AfterFunc(ctx, func() { _ = control.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = control.SetDeadline(time.Unix(1, 0)) }))
 	return func() {
 		if !stop() {
 			c.lost = true
@@ -160,7 +161,7 @@ func (c *Client) give(on *conn) {
 		return
 	}
 	idle := c.transports[on.account.scheme].Config().IdleTimeout
-	on.idle = time.AfterFunc(idle, func() { _ = on.dialer.control.Close() })
+	on.idle = time.AfterFunc(idle, panics.Guard(context.Background(), func() { _ = on.dialer.control.Close() }))
 	c.idle[on.account] = append(c.idle[on.account], on)
 }
 
@@ -199,7 +200,7 @@ func (d *dialer) dial(_, address string) (net.Conn, error) {
 			return nil, err
 		}
 		d.control = wire
-		d.release = context.AfterFunc(d.ctx, func() { _ = wire.Close() })
+		d.release = context.AfterFunc(d.ctx, panics.Guard(d.ctx, func() { _ = wire.Close() }))
 		if d.tls == nil || d.explicit {
 			return wire, nil
 		}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/proxy"
 
+	"godwit/panics"
 	"godwit/transfer/errcode"
 )
 
@@ -116,7 +117,7 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 		password, _ := user.Password()
 		request.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
 	status, err := 0, request.Write(conn)
 	if err == nil {
 		status, err = readTunnelStatus(conn)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/endpoint"
+	"godwit/panics"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -54,7 +55,7 @@ func (c *Client) connect(ctx context.Context, to account) (*ssh.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = wire.Close() })
+	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = wire.Close() }))
 	defer stop()
 	secured, channels, requests, err := ssh.NewClientConn(wire, to.address, config)
 	if err != nil {

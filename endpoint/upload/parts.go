@@ -71,7 +71,7 @@ func (p *parts) start(ctx context.Context, sent func(remote.SessionPart)) {
 			p.count(-1)
 			return
 		}
-		p.running.Go(func() { p.supervise(ctx, sent) })
+		p.running.Go(panics.Guard(ctx, func() { p.supervise(ctx, sent) }))
 	}
 }
 
