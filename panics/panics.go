@@ -40,7 +40,7 @@ func (e *Error) Error() string { return fmt.Sprintf("panic: %v", e.Value) }
 // Log logs the panic with its stack. Only the first call logs, however often the panic is passed on.
 func (e *Error) Log(log *slog.Logger, msg string, attrs ...any) {
 	if !e.logged.Swap(true) {
-		log.With(attrs...).Error(msg, slog.String("cause", fmt.Sprint(e.Value)), slog.String("stack", string(e.Stack)))
+		log.With(attrs...).Error(msg, slog.String("cause", fmt.Sprint(e.Value)), slog.String("stack", string(e.Stack))) //nolint:sloglint // callers pass constants
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"godwit/actors"
 	"godwit/endpoint/ftp"
@@ -87,14 +86,22 @@ type ftpSession struct {
 	*world
 	control *textproto.Conn
 	// last is the case of the last command with a path.
-	last   *scenario
-	data   *net.TCPListener
-	offset int64
+	last *scenario
+	// listener takes all data connections: one for each would use up the ports.
+	listener net.Listener
+	data     net.Conn
+	offset   int64
 }
 
 func (f *ftpSession) reply(format string, args ...any) { _ = f.control.PrintfLine(format, args...) }
 
 func (f *ftpSession) serve() {
+	var err error
+	if f.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+		return
+	}
+	defer f.listener.Close()
+	defer context.AfterFunc(f.Context(), func() { f.listener.Close() })()
 	defer f.closeData()
 	f.reply("220 ready")
 	for {
@@ -147,30 +154,24 @@ func (f *ftpSession) closeData() {
 	}
 }
 
+// passive waits for the data connection, which the client opens before its next command.
 func (f *ftpSession) passive(command string) {
 	f.closeData()
-	var err error
-	if f.data, err = net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}); err != nil {
-		f.reply("425 no port")
-		return
-	}
-	port := f.data.Addr().(*net.TCPAddr).Port
+	port := f.listener.Addr().(*net.TCPAddr).Port
 	if command == "EPSV" {
 		f.reply("229 passive (|||%d|)", port)
 	} else {
 		f.reply("227 passive (127,0,0,1,%d,%d)", port/256, port%256)
 	}
+	var err error
+	if f.data, err = f.listener.Accept(); err != nil {
+		f.control.Close()
+	}
 }
 
 func (f *ftpSession) retrieve(s *scenario) {
-	at, opened := f.offset, s.current()
+	at, opened, data := f.offset, s.current(), f.data
 	f.offset = 0
-	_ = f.data.SetDeadline(time.Now().Add(time.Minute))
-	data, err := f.data.Accept()
-	if err != nil {
-		f.reply("425 no data connection")
-		return
-	}
 	f.reply("150 sending")
 	status := []int{226, 250}[s.Variant/30]
 	for {

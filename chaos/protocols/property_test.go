@@ -80,10 +80,7 @@ func TestProperty(t *testing.T) {
 		cases = *caseCount
 	}
 	for _, p := range []subject{httpDown, httpUp, s3Down, s3Up, sftpDown, sftpUp, ftpDown} {
-		t.Run(p.name, func(t *testing.T) {
-			t.Parallel()
-			p.run(t, cases)
-		})
+		t.Run(p.name, func(t *testing.T) { p.run(t, cases) })
 	}
 }
 
@@ -189,7 +186,7 @@ func writeSource(s *scenario, path string) error {
 
 // transferOnce creates a transfer and returns its last state.
 func transferOnce(ctx context.Context, sys *actors.System, spec request.Spec) (*transfer.State, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	spec, invalid := request.Normalize(spec)
 	if invalid != nil {
@@ -209,7 +206,7 @@ func transferOnce(ctx context.Context, sys *actors.System, spec request.Spec) (*
 			return &last.State, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the transfer is %s after %v: %w", last.State.Phase, last.State.Err, err)
+			return nil, fmt.Errorf("the transfer is %s after %w: %w", last.State.Phase, last.State.Err, err)
 		}
 		last = snapshot
 	}

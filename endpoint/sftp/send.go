@@ -262,7 +262,7 @@ func (w *writer) write(content io.Reader) error {
 	defer w.widen()()
 	err := w.fill(content)
 	for _, p := range w.pending {
-		<-p.done
+		<-p.done //nolint:errcheck // the attempt has failed already
 	}
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.SourceChanged && w.inPlace() {
 		// The upload ends here, and the open file is its own. The first error is the one to report.

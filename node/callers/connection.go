@@ -62,7 +62,7 @@ func (r *Registry) Handler(next http.Handler, closing <-chan struct{}) http.Hand
 		defer func() { _ = conn.Close() }()
 		select {
 		case <-closing:
-		case <-panics.Start(req.Context(), func() error { return r.serve(conn) }): // a command that fails to attach tries again
+		case <-panics.Start(req.Context(), func() error { return r.serve(conn) }): //nolint:errcheck // a command that fails to attach tries again
 		}
 	})
 }
