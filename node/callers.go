@@ -3,7 +3,6 @@ package node
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -12,11 +11,13 @@ import (
 	"godwit/actors/places"
 	"godwit/endpoint/network"
 	"godwit/node/callers"
+	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/storage/s3/aws"
+	"godwit/transfer/errcode"
 )
 
 // ownSettings returns the settings and the secrets of the command in this process.
@@ -124,9 +125,9 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if bytes.Contains(body, []byte("s3://")) || bytes.Contains(body, []byte("sftp://")) {
-		refusal := &recorder{header: http.Header{"Content-Type": {"application/json"}}, status: http.StatusBadRequest}
-		err := json.NewEncoder(refusal).Encode(map[string]string{"code": "failed_precondition", "message": callers.OtherVersion})
-		return refusal.response(r), err
+		refusal := &recorder{header: http.Header{}}
+		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", callers.OtherVersion))
+		return refusal.response(r), nil
 	}
 	r = r.Clone(r.Context())
 	r.Body = io.NopCloser(bytes.NewReader(body))
