@@ -59,6 +59,8 @@ type Response struct {
 	Validator content.Validator
 	// Size is that of the whole content in bytes, or content.UnknownSize.
 	Size int64
+	// ReportedSize is the size that an SFTP or FTP server has reported, which may be wrong.
+	ReportedSize int64
 	// Offset is where the body begins: Request.Offset, or 0 when the server
 	// sent everything.
 	Offset int64

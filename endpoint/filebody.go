@@ -43,6 +43,7 @@ func (f File) Deliver(ctx context.Context, t *network.Transport, host string, re
 	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length}
 	small := r.Offset == 0 && f.Small() && f.ReadsToEnd(r) && !req.DescribesOnly()
 	length := r.Length
+	r.ReportedSize = f.Size
 	if small || length == content.UnknownSize {
 		b.end, length = content.UnknownSize, content.UnknownSize
 	}

@@ -257,6 +257,7 @@ func (m *machine) newGeneration(ev Opened) {
 		Warning:   ev.PageErr,
 		Resumable: ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 	}
+	m.warnIfShort(ev.ReportedSize)
 	if m.comparable(ev.Checksum) {
 		m.Gen.ServerChecksum = ev.Checksum
 	}
@@ -396,6 +397,7 @@ func (m *machine) onEnded(ev Ended) {
 		return
 	}
 	m.Gen.Plan.Size = ev.Size
+	m.warnIfShort(ev.ReportedSize)
 	if err := m.checkDeclaredSize(ev.Size); err != nil {
 		m.end(PhaseFailed, err)
 		return

@@ -50,3 +50,16 @@ func TestFileIsCheckedAfterItsLastPart(t *testing.T) {
 		}
 	}
 }
+
+func TestFileShorterThanReportedHasAWarning(t *testing.T) {
+	for reported, want := range map[int64]bool{-1: false, 0: false, 10: false, 11: true} {
+		small := &State{Phase: PhaseRunning, Spec: request.Spec{Source: "ftp://h/a", Size: -1}}
+		stream := *small
+		small.Apply(Opened{Size: 10, ReportedSize: reported}, Context{})
+		stream.Apply(Opened{Size: -1, ReportedSize: reported}, Context{})
+		stream.Apply(Ended{Size: 10, ReportedSize: reported}, Context{})
+		if (small.Gen.Warning != nil) != want || (stream.Gen.Warning != nil) != want {
+			t.Errorf("10 of %d bytes give the warnings %v and %v", reported, small.Gen.Warning, stream.Gen.Warning)
+		}
+	}
+}

@@ -79,6 +79,8 @@ type (
 		Validator content.Validator
 		// Size of the whole content in bytes, or content.UnknownSize.
 		Size int64
+		// ReportedSize is the size that a file server has reported, which may be wrong.
+		ReportedSize int64
 		// Offset is the first byte of the body; a response to a request for a range may start at
 		// 0.
 		Offset int64
@@ -121,7 +123,7 @@ type (
 	// Copied reports that the following bytes are copied from another transfer.
 	Copied struct{}
 	// Ended reports the end and the size of a stream of unknown length.
-	Ended struct{ Size int64 }
+	Ended struct{ Size, ReportedSize int64 }
 	// FetchFailed reports that a connection failed. Active is the number of others that still run.
 	FetchFailed struct {
 		Err    *errcode.Error

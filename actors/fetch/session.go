@@ -100,10 +100,11 @@ type session struct {
 	page bool
 	// firstBytes are the first bytes of the content, nil if they are not known.
 	firstBytes atomic.Pointer[[]byte]
-	// total is the size of a stream of unknown length once it has ended.
-	total     int64
-	coolUntil time.Time
-	hash      *hasher
+	// total is the size of a stream of unknown length once it has ended, reported the size that its
+	// server has reported.
+	total, reported int64
+	coolUntil       time.Time
+	hash            *hasher
 	// buffered: the store accepts only complete parts.
 	buffered bool
 	// readers are the current readers, by name. tails has the first byte of workers that began in
@@ -153,7 +154,7 @@ type (
 		cause    *panics.Error
 	}
 	// streamEnded has the size of a stream of unknown length.
-	streamEnded struct{ size int64 }
+	streamEnded struct{ size, reported int64 }
 	// changed reports that the content at the origin has changed.
 	changed struct{ err *errcode.Error }
 	// panicked is a panic of another goroutine.
@@ -248,7 +249,7 @@ func (s *session) loop() {
 		s.run.Connected(len(s.workers))
 	}
 	if s.total >= 0 && !s.ended {
-		s.Report(transfer.Ended{Size: s.total})
+		s.Report(transfer.Ended{Size: s.total, ReportedSize: s.reported})
 	}
 }
 
@@ -267,7 +268,7 @@ func (s *session) handle(m message) {
 	case finished:
 		s.onFinished(m)
 	case streamEnded:
-		s.total = m.size
+		s.total, s.reported = m.size, m.reported
 	case readRequested:
 		s.onReadRequest(m)
 	case readerLeft:

@@ -191,7 +191,7 @@ func (t *job) open(ctx actor.Context, e transfer.Open) {
 		}
 		ev := page.judge(c, resp, transfer.Opened{
 			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: resp.Offset, Ranges: resp.Ranges,
-			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum,
+			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum, ReportedSize: resp.ReportedSize,
 		})
 		if !run.Keep(resp) {
 			return nil

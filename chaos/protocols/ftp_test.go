@@ -23,11 +23,15 @@ const (
 	ftpCuts
 )
 
+// announces reports whether the reply to RETR has the true size.
+func (f *faults) announces() bool { return f.Variant%3 == 0 }
+
 var ftpDown = subject{
 	name: "ftp-down",
 	draw: func(r *rand.Rand) faults {
 		f := drawFaults(r, drawSize(r), []string{"SIZE", "MDTM", "REST", "EPSV"})
-		if f.Variant%ftpCuts == ftpConfirmedCut && (f.SizeLie != truthful || f.Refuse == "SIZE" || f.changes()) {
+		sized := f.SizeLie == truthful && f.Refuse != "SIZE" || f.announces() && f.SizeLie != smaller && f.SizeLie != larger
+		if f.Variant%ftpCuts == ftpConfirmedCut && (!sized || f.changes()) {
 			f.Variant-- // only the true size reveals such a cut
 		}
 		f.InPlace = f.InPlace && f.TimeLie != absent && f.Refuse != "MDTM"
@@ -172,7 +176,11 @@ func (f *ftpSession) passive(command string) {
 func (f *ftpSession) retrieve(s *scenario) {
 	at, opened, data := f.offset, s.current(), f.data
 	f.offset = 0
-	f.reply("150 sending")
+	if s.announces() {
+		f.reply("150 sending (%d bytes)", len(s.versions[opened]))
+	} else {
+		f.reply("150 sending")
+	}
 	status := []int{226, 250}[s.Variant/30]
 	for {
 		block, cut := s.read(opened, at, 16<<10)

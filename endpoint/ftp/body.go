@@ -33,6 +33,8 @@ type body struct {
 	ended bool
 	// at is the next byte.
 	at int64
+	// expected is the size of the file according to SIZE or else to the reply to RETR.
+	expected int64
 }
 
 // errNoRestart says that a server has refused to send a file from an offset on.
@@ -65,6 +67,9 @@ func (b *body) begin(req endpoint.Request, restart bool) (*endpoint.Response, er
 		}
 		return nil, err
 	}
+	if b.expected = info.Size; info.Size <= 0 {
+		b.expected = b.conn.announced.size
+	}
 	return r, nil
 }
 
@@ -83,8 +88,8 @@ func (b *body) Read(p []byte) (int, error) {
 	if err := b.end(); err != nil {
 		return 0, brokenOff(err)
 	}
-	if b.at < b.info.Size && !b.endsAt(b.at) {
-		return 0, errcode.Errorf(errcode.Reset, "the transfer ended %d bytes before the size that the server reports", b.info.Size-b.at)
+	if b.at < b.expected && !b.endsAt(b.at) {
+		return 0, errcode.Errorf(errcode.Reset, "the transfer ended %d bytes before the size that the server reports", b.expected-b.at)
 	}
 	return 0, io.EOF
 }

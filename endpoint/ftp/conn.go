@@ -55,6 +55,8 @@ type conn struct {
 	account account
 	ftp     *ftp.ServerConn
 	dialer  *dialer
+	// announced is the size in the last reply to RETR.
+	announced *announcement
 	// lost: it is of no more use.
 	lost bool
 	// idle ends it when nobody takes it.
@@ -112,6 +114,7 @@ func (c *conn) stat(path string) (found endpoint.File, refusal, err error) {
 
 // retrieve opens the data connection for a file from an offset on.
 func (c *conn) retrieve(path string, offset int64) (*ftp.Response, error) {
+	c.announced.size = 0
 	data, err := c.ftp.RetrFrom(path, uint64(offset))
 	c.note(err)
 	// If the server has accepted REST and refused RETR, the offset may hold for the next file.
@@ -233,7 +236,8 @@ func (c *Client) connect(ctx context.Context, to account) (*conn, error) {
 
 func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*conn, error) {
 	d := &dialer{transport: c.transports[to.scheme], account: to, ctx: ctx, explicit: explicit}
-	options := []ftp.DialOption{ftp.DialWithDialFunc(d.dial)}
+	announced := &announcement{}
+	options := []ftp.DialOption{ftp.DialWithDialFunc(d.dial), ftp.DialWithDebugOutput(announced)}
 	if to.scheme == "ftps" {
 		var err error
 		if d.tls, err = d.transport.TLS(to.network, to.host); err != nil {
@@ -262,7 +266,7 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 		}
 		return nil, unauthorized(err, to)
 	}
-	return &conn{account: to, ftp: session, dialer: d}, nil
+	return &conn{account: to, ftp: session, dialer: d, announced: announced}, nil
 }
 
 // typed gives a type to the refusal of a user name, which package ftp reports as text.
