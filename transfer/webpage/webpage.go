@@ -67,6 +67,10 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 	if previous == nil {
 		return NeedsPrevious, nil
 	}
+	if isHTML(previous.Head, true) {
+		// A page that replaces a page loses nothing, but is as unexpected as the first one.
+		previous = &Previous{}
+	}
 	reason := objection(spec, labeled, previous)
 	if reason == "" {
 		return Accept, nil
@@ -82,9 +86,6 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 // objection returns why the download is not expected to be a web page, or "". Labeled says that the
 // server itself calls the response HTML.
 func objection(spec *request.Spec, labeled bool, previous *Previous) string {
-	if isHTML(previous.Head, true) {
-		return "" // a page replaces a page
-	}
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
 	}
