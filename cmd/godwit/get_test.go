@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +46,27 @@ func TestGetTakesTheNameFromTheServer(t *testing.T) {
 }
 
 // --if-newer replaces a file of another program unless it has the size of the source and is not older.
+func TestGetIfNewerThroughLink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	content, target := "first", filepath.Join(t.TempDir(), "target.bin")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "", time.Unix(1e9, 0), strings.NewReader(content))
+	}))
+	defer server.Close()
+	if err := errors.Join(os.WriteFile(target, []byte(content), 0o600), os.Symlink(target, "x.bin")); err != nil {
+		t.Fatal(err)
+	}
+	if code, out := get(t, server.URL+"/x.bin", "--if-newer"); code != 0 || !strings.Contains(out, "unchanged") {
+		t.Errorf("nothing newer: exit %d: %s", code, out)
+	}
+	content = "second"
+	code, out := get(t, server.URL+"/x.bin", "--if-newer")
+	if got, err := os.ReadFile(target); code != 0 || err != nil || string(got) != content {
+		t.Errorf("another version: exit %d, %q, %v: %s", code, got, err, out)
+	}
+}
+
 func TestGetIfNewer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GODWIT_DATA_DIR", t.TempDir())

@@ -122,6 +122,9 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 	// A canceled call may have started a transfer that would then not be paused.
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
+	if q.onlyNewer {
+		want = throughAbsoluteLink(q.s, want)
+	}
 	if q.derivedID && want.GetDirection() != pb.Transfer_UPLOAD {
 		found, err := q.acquireDownload(ctx, want)
 		if q.last != nil && client.CodeOf(err) == string(errcode.DestBusy) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -75,6 +76,22 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 		return ""
 	}
 	return path
+}
+
+// throughAbsoluteLink returns a download to the file that its destination links to, if the link is
+// absolute: the node does not follow such links.
+func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
+	link := localFile(s, t)
+	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {
+		return t
+	}
+	file, err := filepath.EvalSymlinks(link)
+	if err != nil {
+		return t // the transfer will report the broken link
+	}
+	t = proto.CloneOf(t)
+	t.Destination.Url = "file://" + file
+	return t
 }
 
 // addDigest computes the wanted digest of a result that was there already, if its transfer has not.
