@@ -221,7 +221,11 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 
 // runStep executes the next step. Over reports that the transfer is of no more use.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
-	switch nextStep(t, same, q.start) {
+	next := nextStep(t, same, q.start)
+	if next == stepRefuse && q.derivedID && q.s.Embedded() && t.GetStatus() == pb.Transfer_PAUSED && sourceChanged(t) {
+		next = stepCancelAndCreateNext // the interrupted upload can never be completed
+	}
+	switch next {
 	case stepStart:
 		t, err = q.s.Start(ctx, t.GetId())
 	case stepResume:
