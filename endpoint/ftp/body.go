@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 	"time"
 
 	"github.com/jlaffaye/ftp"
@@ -46,8 +45,9 @@ func (b *body) begin(req endpoint.Request, restart bool) (*endpoint.Response, er
 	if err != nil {
 		return nil, err
 	}
-	// Some servers refuse SIZE for files that they send, so otherwise the reply to RETR decides.
-	if info == endpoint.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && (req.Method == http.MethodHead || req.Size >= 0) {
+	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
+	// with 550 for files that they send.
+	if info == endpoint.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && req.Size >= 0 {
 		return nil, refusal
 	}
 	r, e := info.Answer(req)

@@ -131,6 +131,20 @@ func TestServerWithoutRanges(t *testing.T) {
 	}
 }
 
+// A refusal of SIZE and MDTM does not prove that a file is missing; only the reply to RETR does.
+func TestRefusedDescriptionIsUnknown(t *testing.T) {
+	s := newSite(t)
+	req := s.all()
+	req.URL, req.Method = req.URL+".other", "HEAD"
+	if r, _ := s.open(t, req); r.Size != content.UnknownSize || !r.Validator.Empty() {
+		t.Errorf("the response is %+v", r)
+	}
+	req.Method = ""
+	if _, err := s.client.Open(t.Context(), req); codeOf(t, err) != errcode.SourceMissing {
+		t.Errorf("the download fails with %v", err)
+	}
+}
+
 func TestOpenNoticesChange(t *testing.T) {
 	s := newSite(t)
 	r, err := s.client.Open(t.Context(), s.all())
