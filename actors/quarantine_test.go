@@ -73,9 +73,9 @@ func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
 func TestKillerIsQuarantined(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
-		var mended atomic.Bool
+		var fixed atomic.Bool
 		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
-			if mended.Load() {
+			if fixed.Load() {
 				return actorstest.Answer{}
 			}
 			if strings.HasSuffix(req.URL, "/guilty") {
@@ -93,7 +93,7 @@ func TestKillerIsQuarantined(t *testing.T) {
 		if err := b.want(sys, "guilty", transfer.PhaseFailed).State.Err; err.Code != errcode.Quarantined || deaths != 6 {
 			b.Errorf("after %d deaths: %v", deaths, err)
 		}
-		mended.Store(true)
+		fixed.Store(true)
 		for i := range 7 {
 			b.completed(sys, fmt.Sprint("innocent-", i))
 		}
@@ -109,9 +109,9 @@ func TestKillerKeepsItsData(t *testing.T) {
 		t.Run(string(op), func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
 				k := make(killer, 1)
-				var mended atomic.Bool
+				var fixed atomic.Bool
 				b.hook = func(c storagetest.Call) storagetest.Fault {
-					if c.Op != op || mended.Load() {
+					if c.Op != op || fixed.Load() {
 						return storagetest.Fault{}
 					}
 					k.kill()
@@ -122,7 +122,7 @@ func TestKillerKeepsItsData(t *testing.T) {
 				b.create(sys, b.spec("a", func(s *request.Spec) { s.WantSHA256 = true }), true)
 				sys, _ = k.restartUntilStable(b, sys)
 				b.code(b.want(sys, "a", transfer.PhaseFailed).State.Err, errcode.Quarantined)
-				mended.Store(true)
+				fixed.Store(true)
 				received := b.meter.count("received")
 				b.command(sys, "a", transfer.Retry{})
 				b.completed(sys, "a")
@@ -140,9 +140,9 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
 		t.Run(interval.String(), func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
-				var mended atomic.Bool
+				var fixed atomic.Bool
 				b.source.Script = func(int, endpoint.Request) actorstest.Answer {
-					if mended.Load() {
+					if fixed.Load() {
 						return actorstest.Answer{}
 					}
 					return silent
@@ -154,7 +154,7 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 					sys.Abandon()
 					sys = b.node()
 				}
-				mended.Store(true)
+				fixed.Store(true)
 				sys.Abandon()
 				b.completed(b.node(), "a")
 			})

@@ -86,7 +86,7 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	if last != nil {
 		remembered = last.State.Remembered()
 		remembered.Requested = endpoint.Identify(last.State.Spec.Source)
-		// A copy that findResult has recognized by its token is no file of unknown origin.
+		// A copy that findResult has recognized by its token is not a file of unknown origin.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	}
 	if spec.BodySource != "" || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {

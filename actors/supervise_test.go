@@ -81,10 +81,10 @@ func aboutA(name string) bool {
 // can be retried by a user.
 func TestPoisonIsQuarantined(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
-		var mended atomic.Bool
+		var fixed atomic.Bool
 		var tries []time.Time
 		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
-			if !mended.Load() && req.URL == "https://origin.example/a" {
+			if !fixed.Load() && req.URL == "https://origin.example/a" {
 				tries = append(tries, time.Now())
 				return actorstest.Answer{Panic: "poison"}
 			}
@@ -115,7 +115,7 @@ func TestPoisonIsQuarantined(t *testing.T) {
 		}
 		b.create(sys, b.spec("c"), true)
 		b.completed(sys, "c")
-		mended.Store(true)
+		fixed.Store(true)
 		b.command(sys, "a", transfer.Retry{})
 		b.completed(sys, "a")
 		if left := b.objects.Uploads(); len(left) > 0 {

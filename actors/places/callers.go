@@ -26,7 +26,7 @@ type Callers interface {
 	OfTransfer(spec *request.Spec) (stores Stores, found bool)
 }
 
-// For returns the stores for what a request does by itself, outside of a transfer's actor.
+// For returns the stores for the work of a request outside of a transfer's actor.
 func (s Stores) For(ctx context.Context) Stores {
 	if s.Callers == nil {
 		return s

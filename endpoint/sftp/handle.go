@@ -47,7 +47,7 @@ func (h *handle) stat(ctx context.Context) (endpoint.File, error) {
 // describe converts the attributes of a file. The library reports a missing size or time as 0.
 func describe(info fs.FileInfo) (endpoint.File, error) {
 	if !info.Mode().IsRegular() {
-		return endpoint.File{}, errcode.Errorf(errcode.Status, "this is no file, but a folder or something else")
+		return endpoint.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
 	}
 	found := endpoint.File{Size: max(info.Size(), 0)}
 	if info.ModTime().Unix() > 0 {

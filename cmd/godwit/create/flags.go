@@ -97,7 +97,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVar(&f.resolver, "resolver", "", "`URL` that is asked for another URL or headers after a --recoverable status")
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs what is asked (default: one is made)")
 	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "fail when nobody attends to a --recoverable status in this time (default 168h)")
-	fs.Var(&f.limitRate, "limit-rate", "bytes a second of each transfer, such as 10M (default no limit)")
+	fs.Var(&f.limitRate, "limit-rate", "bytes per second for each transfer, such as 10M (default no limit)")
 	f.start.Add(fs)
 	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client follows it; see 'godwit transfer watch'")
 	fs.Int32Var(&f.connections, "connections", 0, "connections at most (default automatic)")
