@@ -73,7 +73,7 @@ linters:
           list-mode: lax
           files: ["**/actors/**/*.go", "!$test"]
           deny:
-            - { pkg: net/http, desc: servers are reached through package endpoint }
+            - { pkg: net/http, desc: servers are reached through package backend }
 
   exclusions:
     generated: strict

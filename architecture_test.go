@@ -73,15 +73,15 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 // go command, "x/..." is x and all packages below it; "x/*" leaves x itself out. Every package may
 // import panics.
 var layers = map[string][]string{
-	"cmd":      {"client", "node/...", "manifest", "endpoint/webhook", "storage/disk", "transfer/...", "protos/...", "textfile"},
+	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
-	"node":     {"actors/...", "cluster/...", "endpoint/...", "storage/...", "manifest", "transfer/...", "protos/...", "textfile"},
-	"actors":   {"cluster/placement", "endpoint", "endpoint/upload", "endpoint/webhook", "storage", "transfer/...", "protos/..."},
+	"node":     {"actors/...", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
-	"endpoint": {"transfer/*"},
-	"manifest": {"transfer/*", "textfile"},
+	"storage":  {"internal/network/...", "transfer/*"},
+	"internal": {"transfer/*"},
 	"docs":     {"transfer/*"},
-	"storage":  {}, "transfer": {}, "protos": {}, "textfile": {}, "panics": {},
+	"transfer": {}, "protos": {}, "panics": {},
 }
 
 // supports are packages that only tests and other such packages import. They may import anything.
@@ -142,8 +142,8 @@ func TestMayImport(t *testing.T) {
 		{"node", "storage/s3", true},
 		{"node", "storage/storagetest", false},
 		{"client", "node", false},
-		{"endpoint", "transfer", false},
-		{"endpoint/ftp", "transfer/remote", true},
+		{"storage/backend", "transfer", false},
+		{"storage/backend/ftp", "transfer/remote", true},
 		{"cmd/godwit", "actors", false},
 		{"unlisted", "storage", false},
 	} {
@@ -162,11 +162,11 @@ var owners = map[string][]string{
 	"github.com/spf13":                    {"cmd"},
 	"github.com/vbauerster/mpb":           {"cmd"},
 	"connectrpc.com/connect":              {"node", "client", "protos", "cmd"},
-	"github.com/standard-webhooks":        {"endpoint/webhook"},
-	"github.com/dunglas/httpsfv":          {"endpoint/upload"},
+	"github.com/standard-webhooks":        {"internal/webhook"},
+	"github.com/dunglas/httpsfv":          {"storage/backend/upload"},
 	"github.com/chromedp":                 {}, // of tests alone
-	"github.com/jlaffaye/ftp":             {"endpoint/ftp"},
-	"github.com/pkg/sftp":                 {"endpoint/sftp"},
+	"github.com/jlaffaye/ftp":             {"storage/backend/ftp"},
+	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
 	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
 	"github.com/aws":                      {"storage/s3"},
 }

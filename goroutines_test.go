@@ -17,7 +17,7 @@ var unsupervised = map[string]string{
 	"storage/recordlog/queue.go submit":         "after a panic the index of all records may be wrong; only a restart rebuilds it",
 	"storage/recordlog/compact.go compactIfDue": "the same",
 	"storage/probe_records.go race":             "it checks the state store before any transfer runs",
-	"endpoint/sftp/stream.go start":             "its callers pass a function of panics.Func",
+	"storage/backend/sftp/stream.go start":      "its callers pass a function of panics.Func",
 	"node/warm/manager.go startIfDue":           "it only passes on the result of panics.Call",
 	"node/warmsets.go keepWarm":                 "it only schedules the runs; without it no warm set would run again",
 	"node/embedded.go host":                     "it is the main goroutine of the node",
@@ -31,7 +31,7 @@ var unsupervised = map[string]string{
 // not end the process.
 func TestGoroutinesAreSupervised(t *testing.T) {
 	used := map[string]bool{}
-	for _, tree := range []string{"actors", "endpoint", "storage", "node"} {
+	for _, tree := range []string{"actors", "internal", "storage", "node"} {
 		err := filepath.WalkDir(tree, func(path string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"godwit/actors/job"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"

@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors/fetch"
 	"godwit/actors/record"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -51,7 +51,7 @@ func noticeText(d webhook.Delivery) string {
 func TestTransferNotifications(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		status := 403
-		c.source.Script = func(_ int, req endpoint.Request) (a actorstest.Answer) {
+		c.source.Script = func(_ int, req backend.Request) (a actorstest.Answer) {
 			if strings.HasSuffix(req.URL, "bad") && status != 0 {
 				a.Err = &errcode.Error{Code: errcode.Status, Status: status}
 			}

@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -40,7 +40,7 @@ func (b *bubble) waitsForClient(sys *actors.System, id string) {
 func TestWhileAttached(t *testing.T) {
 	inBubble(t, 160, func(b *bubble) {
 		b.config = rareRenewals
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", whileAttached, oneConnection), true)
 		b.create(sys, b.spec("late", whileAttached, func(s *request.Spec) { s.Start = time.Now().Add(10 * time.Minute) }), true)

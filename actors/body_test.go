@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -20,7 +20,7 @@ func withBody(s *request.Spec) { s.Method, s.BodySource = http.MethodPost, bodyP
 
 // sends makes the source read each request body, and refuse the first requests.
 func (b *bubble) sends(bodies *[]string, refused int) {
-	b.source.Script = func(n int, r endpoint.Request) actorstest.Answer {
+	b.source.Script = func(n int, r backend.Request) actorstest.Answer {
 		body, err := r.OpenBody()
 		var lost *errcode.Error
 		if errors.As(err, &lost) {

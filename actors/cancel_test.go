@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/remote"
@@ -74,7 +74,7 @@ func TestAnotherURL(t *testing.T) {
 	for name, changed := range map[string]bool{"same content": false, "other content": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 6, func(b *bubble) {
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 				sys := b.node()
 				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 				settle(2500 * time.Millisecond)

@@ -16,7 +16,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/lease"
 	"godwit/actors/record"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -217,7 +217,7 @@ func (c *testCluster) getAll(ids []string) []*record.Snapshot {
 
 // slow serves each connection one part a second.
 func (c *testCluster) slow() {
-	c.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+	c.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 }
 
 func (c *testCluster) createMany(n int, change ...func(*request.Spec)) []string {
@@ -691,7 +691,7 @@ func TestClusterHostLimitOfTheDead(t *testing.T) {
 func TestClusterRetryAfter(t *testing.T) {
 	inCluster(t, 4, 3, func(c *testCluster) {
 		var refused atomic.Int32
-		c.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			if refused.Add(1) == 1 {
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: 30 * time.Second}}
 			}

@@ -12,7 +12,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/watch"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -57,7 +57,7 @@ func inPhase(t *testing.T, phase transfer.Phase, test func(b *bubble, sys *actor
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Slots = 1 }
 		refusals := map[bool]int{true: 2}[phase == transfer.PhaseFailed] // of a part and of the whole
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			if refusals > 0 {
 				refusals--
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404, Message: "not found"}}
@@ -129,7 +129,7 @@ func TestCommandsInEachPhase(t *testing.T) {
 // fetched again, and nothing moves while it is paused.
 func TestPauseHoldsTheBytes(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 2 * partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 2 * partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		for range 3 {
@@ -186,7 +186,7 @@ func TestEndIsRecordedFirst(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		settle(time.Second)

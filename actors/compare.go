@@ -13,8 +13,8 @@ import (
 	"godwit/actors/job"
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -168,14 +168,14 @@ func tellsSize(source *current.Source) bool {
 }
 
 // describeSource makes one request and discards its body.
-func (s *System) describeSource(ctx context.Context, spec *request.Spec, req endpoint.Request) (Comparison, error) {
+func (s *System) describeSource(ctx context.Context, spec *request.Spec, req backend.Request) (Comparison, error) {
 	resp, err := s.cfg.stores().For(ctx).Source(spec).Open(ctx, req)
 	if err != nil {
 		return Comparison{}, err
 	}
 	_ = resp.Body.Close()
 	source := &current.Source{Version: current.Version{
-		Validator: resp.Validator, Requested: endpoint.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
+		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
 	if locator.InStore(req.URL) {
 		info, err := s.cfg.stores().For(ctx).Of(spec, req.URL).Stat(ctx, places.Name(req.URL))

@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/completion"
@@ -25,7 +25,7 @@ func TestCompletionHearsOfRetry(t *testing.T) {
 		t.Run(id, func(t *testing.T) {
 			inThreeNodes(t, 60, func(c *testCluster, r *receiver) {
 				fails := true
-				c.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+				c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					c.mu.Lock()
 					defer c.mu.Unlock()
 					if fails && strings.HasSuffix(req.URL, "/bad") {

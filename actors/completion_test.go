@@ -16,7 +16,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/actors/sets"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/storage/storagetest"
 	"godwit/transfer"

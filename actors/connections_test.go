@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -52,7 +52,7 @@ func TestDelayedHoldNoConnections(t *testing.T) {
 			c.start(fmt.Sprintf("n%d", i+1))
 		}
 		settle(5 * time.Second)
-		c.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		c.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if req.URL == "https://origin.example/t000" {
 				return actorstest.Answer{Err: errcode.Errorf(errcode.Reset, "as ever")}
 			}

@@ -9,8 +9,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/watch"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -30,7 +30,7 @@ func (b *bubble) describe(sys *actors.System) watch.Content {
 // then at what somebody else put in the place of the result.
 func TestContentKeepsItsTag(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		first := b.describe(sys)
@@ -58,7 +58,7 @@ func TestContentKeepsItsTag(t *testing.T) {
 // is told to.
 func TestContentOfPaused(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
 		_, err := sys.Describe(b.Context(), "a", 0)
@@ -121,7 +121,7 @@ func TestClusterContentOfPaused(t *testing.T) {
 func TestContentBeyondGaps(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		b.objects = actorstest.NewObjects(fileLimits())
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 2 }), true)
 		settle(3500 * time.Millisecond)
@@ -157,7 +157,7 @@ func TestRandomAccess(t *testing.T) {
 func testRandomAccess(t *testing.T, limits storage.Limits) {
 	inBubble(t, 64, func(b *bubble) {
 		b.objects = actorstest.NewObjects(limits)
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
 		}
 		sys := b.node()
@@ -196,7 +196,7 @@ func TestReadAtOnce(t *testing.T) {
 	inBubble(t, 64, func(b *bubble) {
 		const latency = 50 * time.Millisecond
 		b.objects = actorstest.NewObjects(fileLimits())
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: latency, Rate: 128 * partSize}
 		}
 		sys := b.node()
@@ -220,7 +220,7 @@ func TestContentChangesUnderReader(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 64, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+				b.source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: partSize}
 				}
 				sys := b.node()
@@ -256,7 +256,7 @@ func TestClusterRandomAccess(t *testing.T) {
 func testClusterRandomAccess(t *testing.T, limits storage.Limits) {
 	inCluster(t, 64, 3, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(limits)
-		c.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
 		}
 		c.create(c.any(0), c.spec("a", func(s *request.Spec) { s.Connections, s.RandomAccess = 1, true }), true)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/job"
-	"godwit/endpoint/upload"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )

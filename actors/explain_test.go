@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -17,7 +17,7 @@ import (
 // but that is not what it waits for.
 func TestExplainDelayed(t *testing.T) {
 	inCluster(t, 1, 3, func(c *testCluster) {
-		c.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		c.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Err: &errcode.Error{Code: errcode.Connect, Message: "refused"}}
 		}
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})

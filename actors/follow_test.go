@@ -10,8 +10,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/watch"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -36,7 +36,7 @@ func TestFollow(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				inBubble(t, 8, func(b *bubble) {
 					b.objects = actorstest.NewObjects(limits)
-					b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+					b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 					sys := b.node()
 					b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 					settle(2500 * time.Millisecond)
@@ -61,7 +61,7 @@ func TestFollow(t *testing.T) {
 // TestFollowGrows delivers what is stored before the transfer has ended.
 func TestFollowGrows(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		body, err := sys.Read(b.Context(), "a", watch.ReadOptions{PausedTimeout: watch.NoTimeout})
@@ -87,7 +87,7 @@ func TestFollowGrows(t *testing.T) {
 // result any more.
 func TestFollowChangedContent(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Rate: 2 * partSize, Cut: 5*partSize + 1}
 		}
 		sys := b.node()
@@ -105,7 +105,7 @@ func TestFollowChangedContent(t *testing.T) {
 // TestFollowNoResult fails when there will be none.
 func TestFollowNoResult(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		canceled := make(chan struct{})
@@ -135,7 +135,7 @@ func TestFollowBeyondTheEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 				sys := b.node()
 				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), false)
 				early := make(chan error, 1)

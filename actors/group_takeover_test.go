@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -52,7 +52,7 @@ func TestGroupTurnHeldUntilRecorded(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		c.source.Script = func(_ int, r endpoint.Request) actorstest.Answer {
+		c.source.Script = func(_ int, r backend.Request) actorstest.Answer {
 			switch first := strings.HasSuffix(r.URL, "t000"); {
 			case first && away.Load():
 				return refusing(errcode.StatusRetry, 503)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/storage/storagetest"
 	"godwit/transfer/task"
 )

@@ -7,8 +7,8 @@ import (
 	"godwit/actors/lease"
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint/upload"
 	"godwit/storage"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )

@@ -7,9 +7,9 @@ import (
 
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint/upload"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/storage"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 

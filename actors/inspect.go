@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors/job"
 	"godwit/actors/record"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -68,7 +68,7 @@ func (s *System) inspect(ctx context.Context, spec request.Spec, known content.V
 
 // isKnown reports whether a response has the version that a caller names by entity tag and date. The
 // caller vouches for its copy, and does not say when that was fetched.
-func isKnown(known content.Validator, resp *endpoint.Response) bool {
+func isKnown(known content.Validator, resp *backend.Response) bool {
 	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
 	source := &current.Source{Version: current.Version{Validator: resp.Validator, Size: resp.Size}}
 	remembered := &current.Remembered{Version: current.Version{Validator: known, Size: content.UnknownSize}}

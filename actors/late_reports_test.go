@@ -12,8 +12,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/crash"
-	"godwit/endpoint"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -48,7 +48,7 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 		b.config = func(c *actors.Config) {
 			c.Logger = slog.New(slowMessages{b.log, []string{"*job.Changed", "*job.Purged"}})
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Minute} }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		settle(time.Second)

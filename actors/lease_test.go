@@ -12,9 +12,9 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -36,7 +36,7 @@ func TestLeaseNotRenewable(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 4} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 4} }
 		b.config = func(c *actors.Config) { c.Slots = 2 }
 		sys := b.node()
 		for _, id := range []string{"a", "b", "c"} {
@@ -125,7 +125,7 @@ func TestLeaseWriteLost(t *testing.T) {
 					}
 					return storagetest.Fault{}
 				}
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 				sys := b.node()
 				b.create(sys, b.spec("a", oneConnection), true)
 				settle(10 * time.Second)
@@ -150,7 +150,7 @@ func TestLeaseRegainedOnce(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", oneConnection), true)
 		settle(10 * time.Second)
@@ -269,7 +269,7 @@ func TestStopReleases(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
 				b.objects = actorstest.NewObjects(limits)
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 				sys := b.node()
 				b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 				settle(3100 * time.Millisecond)

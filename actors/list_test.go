@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
@@ -173,7 +173,7 @@ func TestListAfterRestart(t *testing.T) {
 // then the end.
 func TestWatchCoalesces(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		b.create(sys, b.spec("b"), true)
@@ -197,7 +197,7 @@ func TestWatchCoalesces(t *testing.T) {
 // received never falls.
 func TestWatchShowsProgress(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		watch := sys.Watch([]string{"a"})

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/request"
 )
@@ -24,7 +24,7 @@ func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
 			calls = append(calls, c.Op)
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		first := b.node()
 		b.create(first, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		settle(5 * time.Second)

@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer/link"
 	"godwit/transfer/remote"
@@ -30,7 +30,7 @@ func (b *bubble) explained(sys *actors.System, id string, words ...string) {
 
 // TestWhatLimitsADownload slows each of what the bytes pass down.
 func TestWhatLimitsADownload(t *testing.T) {
-	slow := func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 << 10} }
+	slow := func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 << 10} }
 	for name, tc := range map[string]struct {
 		prepare func(b *bubble)
 		change  func(*request.Spec)

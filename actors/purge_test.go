@@ -11,8 +11,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -62,7 +62,7 @@ func (b *bubble) gone(sys *actors.System, id string) {
 // failing creates a failed transfer "a" with stored parts.
 func (b *bubble) failing(sys *actors.System) {
 	b.Helper()
-	b.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+	b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 		if n > 1 {
 			return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404, Message: "gone"}}
 		}

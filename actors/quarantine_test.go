@@ -10,7 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -74,7 +74,7 @@ func TestKillerIsQuarantined(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
 		var fixed atomic.Bool
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if fixed.Load() {
 				return actorstest.Answer{}
 			}
@@ -141,7 +141,7 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 		t.Run(interval.String(), func(t *testing.T) {
 			inBubble(t, 2, func(b *bubble) {
 				var fixed atomic.Bool
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+				b.source.Script = func(int, backend.Request) actorstest.Answer {
 					if fixed.Load() {
 						return actorstest.Answer{}
 					}
@@ -166,7 +166,7 @@ func TestKilledNodesQuarantineNothing(t *testing.T) {
 func TestProgressClearsSuspicion(t *testing.T) {
 	inBubble(t, 12, func(b *bubble) {
 		b.objects = actorstest.NewObjects(s3Limits()) // progress is rarely recorded
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", oneConnection), true)
 		for range 8 {
@@ -189,7 +189,7 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 			}
 			return storagetest.Fault{}
 		}
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return silent }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return silent }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		for range 4 {
@@ -220,7 +220,7 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 // slot when it is paused meanwhile.
 func TestSuspectsTakeTurns(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.HasSuffix(req.URL, "/new") {
 				return actorstest.Answer{}
 			}
@@ -258,7 +258,7 @@ func TestSuspectsTakeTurns(t *testing.T) {
 func TestKillerInGroup(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if strings.HasSuffix(req.URL, "/guilty") {
 				k.kill()
 				return silent

@@ -14,8 +14,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -198,7 +198,7 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 // and changes nothing any more, neither record nor object.
 func TestFencedByARecord(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		b.create(sys, b.spec("b", func(s *request.Spec) { s.Connections = 1 }), true)

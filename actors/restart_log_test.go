@@ -7,14 +7,14 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 )
 
 // TestLifeOverNodes finds a transfer by one field in the log of both processes that
 // had it, and its wait for a slot counts from before the first one ended.
 func TestLifeOverNodes(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
 		b.config = func(c *actors.Config) { c.Slots = 1 }
 		sys := b.node()
 		b.create(sys, b.spec("first"), true)

@@ -11,8 +11,8 @@ import (
 	"godwit/actors/catalog"
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -85,7 +85,7 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	var remembered *current.Remembered
 	if last != nil {
 		remembered = last.State.Remembered()
-		remembered.Requested = endpoint.Identify(last.State.Spec.Source)
+		remembered.Requested = backend.Identify(last.State.Spec.Source)
 		// A copy that findResult has recognized by its token is not a file of unknown origin.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	}

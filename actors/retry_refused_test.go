@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -18,7 +18,7 @@ func TestRefusedRetryFreesDestination(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpAbort)
 		sys := b.node()
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		b.create(sys, b.spec("a", oneConnection), true)
 		settle(2 * time.Second)
 		go func() { _, _ = sys.Command(b.Context(), "a", transfer.Cancel{}, "") }()

@@ -6,7 +6,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -17,7 +17,7 @@ import (
 func TestBackoff(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var tries []time.Time
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			tries = append(tries, time.Now())
 			return actorstest.Answer{Err: errcode.Errorf(errcode.Connect, "refused")}
 		}
@@ -45,7 +45,7 @@ func TestRetryAfter(t *testing.T) {
 		began := time.Now()
 		var early []string
 		asked := false
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if req.URL == "https://elsewhere.example/" {
 				return actorstest.Answer{}
 			}
@@ -89,7 +89,7 @@ func TestRetryAfter(t *testing.T) {
 func TestQueuedArePassive(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Slots = 2 }
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: 10 * time.Second} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 10 * time.Second} }
 		sys := b.node()
 		ids := b.createMany(sys, 20)
 		settle(time.Second)
@@ -118,7 +118,7 @@ func TestQueuedArePassive(t *testing.T) {
 func TestPriorities(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var order []string
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			order = append(order, req.URL[len("https://origin.example/"):])
 			return actorstest.Answer{Delay: time.Second}
 		}
@@ -151,7 +151,7 @@ func TestPriorities(t *testing.T) {
 // from what is stored, and never from the start.
 func TestKill(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		one := func(s *request.Spec) { s.Connections = 1 }
 		sys := b.node()
 		b.create(sys, b.spec("a", one), true)
@@ -188,7 +188,7 @@ func TestContentChanges(t *testing.T) {
 	}{"once": {1, transfer.PhaseCompleted}, "too often": {10, transfer.PhaseFailed}} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 8, func(b *bubble) {
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+				b.source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Rate: 4 * partSize, Cut: 3*partSize + 1}
 				}
 				sys := b.node()

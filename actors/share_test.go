@@ -11,8 +11,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/s3"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -35,7 +35,7 @@ func (b *bubble) sharedSpec(id string, change ...func(*request.Spec)) request.Sp
 	return b.spec(id, append(change, func(s *request.Spec) { s.Source, s.Connections = "https://origin.example/shared", 1 })...)
 }
 
-func limitedRate(int, endpoint.Request) actorstest.Answer {
+func limitedRate(int, backend.Request) actorstest.Answer {
 	return actorstest.Answer{Rate: 4 * partSize}
 }
 

@@ -9,15 +9,15 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )
 
 // slowly lets every answer take a while, so that transfers overlap.
-func slowly(int, endpoint.Request) actorstest.Answer {
+func slowly(int, backend.Request) actorstest.Answer {
 	return actorstest.Answer{Delay: 50 * time.Millisecond}
 }
 
@@ -53,7 +53,7 @@ func TestThousand(t *testing.T) {
 func TestSlotsAfterRestart(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		running := 0
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 4 * partSize}
 		}
 		b.config = func(c *actors.Config) { c.Slots = 3 }
@@ -150,7 +150,7 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 // A watch that skips queued transfers delivers all others at once, and the end of each.
 func TestWatchSkipsQueued(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }
 		b.config = func(c *actors.Config) { c.Slots = 1 }
 		sys := b.node()
 		for _, id := range []string{"ended", "running", "queued"} {

@@ -10,7 +10,7 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/catalog"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -63,7 +63,7 @@ func TestOrders(t *testing.T) {
 // TestListAfterUpdate finds a transfer by the URL and the labels that it has now.
 func TestListAfterUpdate(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Connections = 1 }), true)
 		source, replaced := "https://elsewhere.example/b", b.spec("a", func(s *request.Spec) { s.Source, s.Labels = "https://third.example/c", map[string]string{"k": "v"} })
@@ -111,7 +111,7 @@ func (c *testCluster) pages(q actors.Query) (ids []string) {
 // that one of them does not answer.
 func TestSummary(t *testing.T) {
 	inCluster(t, 8, 3, func(c *testCluster) {
-		c.source.Script = func(_ int, r endpoint.Request) actorstest.Answer {
+		c.source.Script = func(_ int, r backend.Request) actorstest.Answer {
 			if strings.HasSuffix(r.URL, "gone") {
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.Status, Status: 404}}
 			}

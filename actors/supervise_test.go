@@ -11,8 +11,8 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/crash"
-	"godwit/endpoint"
 	"godwit/panics"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -56,7 +56,7 @@ func TestPanicsRestartOneTransfer(t *testing.T) {
 		t.Run(answer.Panic+answer.PanicBody, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
 				var fired atomic.Bool
-				b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+				b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 					if req.URL == "https://origin.example/a" && fired.CompareAndSwap(false, true) {
 						return answer
 					}
@@ -83,7 +83,7 @@ func TestPoisonIsQuarantined(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		var fixed atomic.Bool
 		var tries []time.Time
-		b.source.Script = func(_ int, req endpoint.Request) actorstest.Answer {
+		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {
 			if !fixed.Load() && req.URL == "https://origin.example/a" {
 				tries = append(tries, time.Now())
 				return actorstest.Answer{Panic: "poison"}
@@ -128,7 +128,7 @@ func TestPoisonIsQuarantined(t *testing.T) {
 // after a panic: the list must not wait for it.
 func TestLooksWhileCrashed(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		settle(200 * time.Millisecond)
@@ -146,7 +146,7 @@ func TestLooksWhileCrashed(t *testing.T) {
 // again.
 func TestStopsWhileCrashed(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Panic: "poison"} }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
 		settle(8 * time.Second)
@@ -167,7 +167,7 @@ func TestCrashAtTheTop(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
 				b.config = func(c *actors.Config) { c.Slots = 1 }
-				b.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
+				b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 				sys := b.node()
 				for _, id := range []string{"a", "b", "c"} {
 					b.create(sys, b.spec(id, oneConnection), true)
@@ -203,7 +203,7 @@ type panickingSource struct {
 	left atomic.Int32
 }
 
-func (s *panickingSource) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s *panickingSource) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if s.left.Add(-1) < 0 {
 		return s.Source.Open(ctx, req)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer/completion"
 )
 

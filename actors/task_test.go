@@ -9,8 +9,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -328,7 +328,7 @@ func TestCompletionRetried(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		broken := &atomic.Bool{}
 		broken.Store(true)
-		c.source.Script = func(_ int, req endpoint.Request) (a actorstest.Answer) {
+		c.source.Script = func(_ int, req backend.Request) (a actorstest.Answer) {
 			if broken.Load() && strings.HasSuffix(req.URL, "bad") {
 				a.Err = &errcode.Error{Code: errcode.Status, Status: 404}
 			}

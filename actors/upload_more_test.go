@@ -10,8 +10,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint/upload"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
+	"godwit/storage/backend/upload"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"

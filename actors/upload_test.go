@@ -12,7 +12,7 @@ import (
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
 	"godwit/actors/watch"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -44,7 +44,7 @@ func (b *bubble) farSide(protocol remote.Protocol, chunks int) *actorstest.Uploa
 
 // contentOf is some content, a little shorter than so many chunks.
 func contentOf(chunks int) []byte {
-	content := endpointtest.Content{Seed: 7, Generation: 1, Size: int64(chunks)*chunk - 11}
+	content := webtest.Content{Seed: 7, Generation: 1, Size: int64(chunks)*chunk - 11}
 	out, err := io.ReadAll(content.Reader(0))
 	if err != nil {
 		panic(err)

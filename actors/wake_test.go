@@ -13,8 +13,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -33,7 +33,7 @@ func TestOffline(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
 				var down atomic.Bool
-				b.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+				b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 					switch {
 					case down.Load():
 						return refusing(errcode.Offline, 0)
@@ -75,7 +75,7 @@ func TestOfflineAndPaused(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var down atomic.Bool
 		down.Store(true)
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		b.source.Script = func(int, backend.Request) actorstest.Answer {
 			if down.Load() {
 				return refusing(errcode.Offline, 0)
 			}
@@ -100,7 +100,7 @@ func TestOfflineAndPaused(t *testing.T) {
 // of the node.
 func TestAttentionExpires(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
-		b.source.Script = func(int, endpoint.Request) actorstest.Answer { return refusing(errcode.Status, 403) }
+		b.source.Script = func(int, backend.Request) actorstest.Answer { return refusing(errcode.Status, 403) }
 		b.config = rareRenewals
 		sys := b.node()
 		b.create(sys, b.spec("a", func(s *request.Spec) { s.Recoverable, s.AttentionTTL = []int{403}, 24*time.Hour }), true)
@@ -164,7 +164,7 @@ func TestResolver(t *testing.T) {
 			return webhook.Resolution{Found: true, URL: &fresh, Headers: &headers}, nil
 		}}
 		b.config = func(c *actors.Config) { c.Resolver = resolver }
-		b.source.Script = func(n int, r endpoint.Request) actorstest.Answer {
+		b.source.Script = func(n int, r backend.Request) actorstest.Answer {
 			switch {
 			case n == 1:
 				return actorstest.Answer{Cut: 2 * partSize}
@@ -207,7 +207,7 @@ func TestResolver(t *testing.T) {
 // number of them.
 func TestHistoryOfAttempts(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		b.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			if n <= 20 {
 				return refusing(errcode.StatusRetry, 503)
 			}

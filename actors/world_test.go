@@ -16,11 +16,11 @@ import (
 	"godwit/actors"
 	"godwit/actors/actorstest"
 	"godwit/actors/record"
-	"godwit/endpoint"
-	"godwit/endpoint/egress"
-	"godwit/endpoint/endpointtest"
-	"godwit/endpoint/network"
+	"godwit/internal/network"
+	"godwit/internal/network/egress"
 	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/storage/s3/s3test"
@@ -34,8 +34,8 @@ import (
 // only as long as the work.
 type world struct {
 	t       *testing.T
-	origin  *endpointtest.Origin
-	client  *endpoint.Client
+	origin  *webtest.Origin
+	client  *backend.Client
 	records storage.RecordStore
 	objects storage.ObjectStore
 	// files are additional files, or nil.
@@ -56,8 +56,8 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 	}
 	t.Cleanup(routes.Close)
 	w := &world{
-		t: t, client: endpoint.New(routes), scheme: scheme, records: storagetest.NewMemory(),
-		origin: endpointtest.New(t, endpointtest.Options{Size: size}),
+		t: t, client: backend.New(routes), scheme: scheme, records: storagetest.NewMemory(),
+		origin: webtest.New(t, webtest.Options{Size: size}),
 	}
 	pool := storage.NewBufferPool(64 << 20)
 	switch scheme {

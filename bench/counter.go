@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // The generations of the content that the origin of the kill scenario serves.
@@ -39,7 +39,7 @@ type counter struct {
 	delay time.Duration
 
 	mu      sync.Mutex // guards all below
-	current endpointtest.Content
+	current webtest.Content
 	served  int64
 	// reached is closed when served comes to goal; nil when nobody waits.
 	goal    int64
@@ -54,7 +54,7 @@ func startCounter(ctx context.Context, size, bytesPerSecond int64) (*counter, er
 		return nil, fmt.Errorf("start the counting origin: %w", err)
 	}
 	c := &counter{
-		addr: l.Addr().String(), size: size, current: endpointtest.Content{Generation: before, Size: size},
+		addr: l.Addr().String(), size: size, current: webtest.Content{Generation: before, Size: size},
 		limit: rate.NewLimiter(rate.Limit(bytesPerSecond), burst),
 	}
 	c.server = &http.Server{
@@ -84,7 +84,7 @@ func (c *counter) change() {
 }
 
 // content is what is served now.
-func (c *counter) content() endpointtest.Content {
+func (c *counter) content() webtest.Content {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.current

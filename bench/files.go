@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // makeFile writes a content and flushes it to disk. It is an hour old: where a time is all
 // that tells versions apart, godwit takes no chances with what is younger than a minute.
-func makeFile(path string, c endpointtest.Content) error {
+func makeFile(path string, c webtest.Content) error {
 	f, err := os.Create(path)
 	if err != nil {
 		return fmt.Errorf("make a test file: %w", err)
@@ -42,7 +42,7 @@ func makeSparseFile(path string, size int64) error {
 }
 
 // holds fails unless a file has exactly this content.
-func holds(path string, c endpointtest.Content) error {
+func holds(path string, c webtest.Content) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("compare: %w", err)
@@ -57,12 +57,12 @@ func holds(path string, c endpointtest.Content) error {
 // smallName and smallContent are those of the i-th small file.
 func smallName(i int) string { return fmt.Sprintf("small-%05d.bin", i) }
 
-func smallContent(i int, size int64) endpointtest.Content {
-	return endpointtest.Content{Seed: uint64(i), Generation: 1, Size: size}
+func smallContent(i int, size int64) webtest.Content {
+	return webtest.Content{Seed: uint64(i), Generation: 1, Size: size}
 }
 
 // eachSmall does something with count small files of size bytes in a folder.
-func eachSmall(dir string, count int, size int64, do func(path string, c endpointtest.Content) error) error {
+func eachSmall(dir string, count int, size int64, do func(path string, c webtest.Content) error) error {
 	for i := range count {
 		if err := do(filepath.Join(dir, smallName(i)), smallContent(i, size)); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // killTools go on with a download that was interrupted, each in the way its
@@ -168,10 +168,10 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 // right.
 func compare(f io.Reader, want uint64, size int64) (string, error) {
 	right, other, total := 0, 0, int64(0)
-	for block := make([]byte, endpointtest.BlockSize); ; {
+	for block := make([]byte, webtest.BlockSize); ; {
 		n, err := io.ReadFull(f, block)
 		total += int64(n)
-		if n == len(block) && endpointtest.GenerationIn(block) == want {
+		if n == len(block) && webtest.GenerationIn(block) == want {
 			right++
 		} else if n == len(block) {
 			other++

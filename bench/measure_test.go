@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 func TestMeasureCountsChildren(t *testing.T) {
@@ -91,15 +91,15 @@ func TestListFormats(t *testing.T) {
 }
 
 func TestCompare(t *testing.T) {
-	const size = 3 * endpointtest.BlockSize
+	const size = 3 * webtest.BlockSize
 	read := func(generation uint64, from, to int64) io.Reader {
-		return io.NewSectionReader(endpointtest.Content{Generation: generation, Size: size}, from, to-from)
+		return io.NewSectionReader(webtest.Content{Generation: generation, Size: size}, from, to-from)
 	}
 	for want, result := range map[string]io.Reader{
 		"right":                           read(after, 0, size),
 		"the old version":                 read(before, 0, size),
 		"of 10 bytes":                     read(after, 0, 10),
-		"mixed (33 % of another version)": io.MultiReader(read(before, 0, endpointtest.BlockSize), read(after, endpointtest.BlockSize, size)),
+		"mixed (33 % of another version)": io.MultiReader(read(before, 0, webtest.BlockSize), read(after, webtest.BlockSize, size)),
 	} {
 		if got, err := compare(result, after, size); got != want || err != nil {
 			t.Errorf("%s: %s %v", want, got, err)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"syscall"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 const (
@@ -201,7 +201,7 @@ func (r *result) add(took sample, err error) {
 func (r row) stageFiles(s *stage) (job, error) {
 	j := job{
 		base: r.base(s), name: r.name + ".bin", out: s.path("out"), state: s.path("state"), cert: s.cert.certFile, ssh: s.ssh,
-		key: r.name + ".bin", content: endpointtest.Content{Seed: 1, Generation: 1, Size: r.size},
+		key: r.name + ".bin", content: webtest.Content{Seed: 1, Generation: 1, Size: r.size},
 	}
 	if r.target != nil {
 		j.target = r.target(s)

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // Credentials and bucket of the S3 servers that are written to.
@@ -69,7 +69,7 @@ func startVersity(ctx context.Context, program, dir, logs string) (*s3Target, er
 
 // check compares what a run left under key with what was served, and removes
 // it. Of a server that discards only the size can be compared.
-func (t *s3Target) check(ctx context.Context, key string, want endpointtest.Content) error {
+func (t *s3Target) check(ctx context.Context, key string, want webtest.Content) error {
 	if t.folder != "" {
 		path := filepath.Join(t.folder, key)
 		return errors.Join(holds(path, want), os.Remove(path))

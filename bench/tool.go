@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // job is one thing to do, with the places a run may use.
@@ -22,7 +22,7 @@ type job struct {
 	lists map[string]string
 	// content is what is fetched, source where it lies on the disk: what the row put
 	// sends.
-	content endpointtest.Content
+	content webtest.Content
 	source  string
 	// target and key say where in S3 the result goes.
 	target *s3Target

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -83,7 +83,7 @@ func reachS3(fake *s3test.Fake) []string {
 
 // holds fails unless exactly one of these contents was published, and nothing
 // else is left.
-func (d destination) holds(t testing.TB, any ...endpointtest.Content) {
+func (d destination) holds(t testing.TB, any ...webtest.Content) {
 	t.Helper()
 	data, ok := d.result(t)
 	if !ok {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -17,7 +17,7 @@ import (
 // parts has arrived, and runs it again: only parts in flight are sent twice.
 func TestKillPutToS3(t *testing.T) {
 	const parts, partSize, inFlight = 20, 5 * mib, 64 / 5
-	content := endpointtest.Content{Seed: 3, Generation: 1, Size: parts * partSize}
+	content := webtest.Content{Seed: 3, Generation: 1, Size: parts * partSize}
 	for i, percent := range []int{95, 50, 5} {
 		if !chosen(i) {
 			continue

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/chaos/nodes"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -85,7 +85,7 @@ func chosen(i int) bool { return everything || i%8 == 0 }
 // share of the content, then runs it to the end.
 type killed struct {
 	t      *testing.T
-	origin *endpointtest.Origin
+	origin *webtest.Origin
 	size   int64
 	args   []string
 	env    []string
@@ -93,7 +93,7 @@ type killed struct {
 
 func newKilled(t *testing.T, size int64, dest string, env ...string) *killed {
 	t.Helper()
-	origin := endpointtest.New(t, endpointtest.Options{Size: size, Seed: 7, Behavior: endpointtest.Behavior{Rate: rate}})
+	origin := webtest.New(t, webtest.Options{Size: size, Seed: 7, Behavior: webtest.Behavior{Rate: rate}})
 	return &killed{
 		t: t, origin: origin, size: size, env: env,
 		args: []string{"get", origin.URL("/big"), dest, "--data-dir", t.TempDir(), "--no-progress", "--connections", "2"},

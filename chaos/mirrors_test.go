@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // deadURL is the URL of an origin that is gone.
@@ -29,14 +29,14 @@ func deadURL(t *testing.T) string {
 // mirror takes over with the same content; different content is never joined.
 func TestMirrors(t *testing.T) {
 	t.Parallel()
-	origin := func(t *testing.T, seed uint64) *endpointtest.Origin {
-		return endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: seed})
+	origin := func(t *testing.T, seed uint64) *webtest.Origin {
+		return webtest.New(t, webtest.Options{Size: contentSize, Seed: seed})
 	}
 	// dies ends an origin when half of its content was served.
-	dies := func(o *endpointtest.Origin) {
-		o.Set(func(b *endpointtest.Behavior) { b.CutAt, b.CutTimes = contentSize/2, endpointtest.Always })
+	dies := func(o *webtest.Origin) {
+		o.Set(func(b *webtest.Behavior) { b.CutAt, b.CutTimes = contentSize/2, webtest.Always })
 		o.When(contentSize/2, func() {
-			o.Set(func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = 503, endpointtest.Always })
+			o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 503, webtest.Always })
 		})
 	}
 	for kind, make := range destinations {
@@ -49,7 +49,7 @@ func TestMirrors(t *testing.T) {
 		t.Run("first refuses/"+kind, func(t *testing.T) {
 			t.Parallel()
 			first, second, dest := origin(t, 1), origin(t, 1), make(t)
-			first.Set(func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = 404, endpointtest.Always })
+			first.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 404, webtest.Always })
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f")), "")
 			dest.holds(t, second.Content())
 		})
@@ -80,7 +80,7 @@ func TestMirrors(t *testing.T) {
 		t.Run("other tag and the right digest/"+kind, func(t *testing.T) {
 			t.Parallel()
 			first, second, dest := origin(t, 1), origin(t, 1), make(t)
-			first.Set(func(b *endpointtest.Behavior) { b.ETag = endpointtest.ETagWeak })
+			first.Set(func(b *webtest.Behavior) { b.ETag = webtest.ETagWeak })
 			dies(first)
 			judge(t, fetch(t, dest, first.URL("/f"), "--mirror", second.URL("/f"), "--checksum", "sha256:"+second.SHA256()), "")
 			dest.holds(t, second.Content())
@@ -103,8 +103,8 @@ func TestMirrors(t *testing.T) {
 // credential goes with it.
 func TestRedirects(t *testing.T) {
 	t.Parallel()
-	first := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 1})
-	second := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 1})
+	first := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})
+	second := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})
 	first.Redirect("/f", 302, second.URL("/f?signed=1"))
 	first.Redirect("/same", 307, "/g")
 	first.Redirect("/loop", 302, "/loop")
@@ -140,12 +140,12 @@ func TestRedirects(t *testing.T) {
 // whichever way it is told to. Here that is another one of this machine.
 func TestDeniedNetwork(t *testing.T) {
 	t.Parallel()
-	denied, err := endpointtest.Start(endpointtest.Options{Size: 1, Addr: "127.0.0.2:0"})
+	denied, err := webtest.Start(webtest.Options{Size: 1, Addr: "127.0.0.2:0"})
 	if err != nil {
 		t.Skipf("all of 127.0.0.0/8 must be this machine, as on Linux: %v", err)
 	}
 	t.Cleanup(denied.Close)
-	allowed := endpointtest.New(t, endpointtest.Options{Size: 1})
+	allowed := webtest.New(t, webtest.Options{Size: 1})
 	allowed.Redirect("/moved", 302, denied.URL("/f"))
 	s := serve(t, nil)
 	source := s.file("source")

@@ -9,28 +9,28 @@ import (
 	"os"
 	"path/filepath"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // mixFar takes uploads, in one request or in a session.
 type mixFar struct {
-	*endpointtest.Sink
+	*webtest.Sink
 	folder  string
-	sources []endpointtest.Content
+	sources []webtest.Content
 	sums    map[uint64]string
 }
 
 // startMixFar listens on a host, and writes the files that are uploaded. The
 // caller closes it.
 func startMixFar(host, folder string, seed uint64, rate, size int64) (*mixFar, error) {
-	sink, err := endpointtest.StartSink(endpointtest.SinkOptions{Addr: host + ":0", Rate: rate})
+	sink, err := webtest.StartSink(webtest.SinkOptions{Addr: host + ":0", Rate: rate})
 	if err != nil {
 		return nil, fmt.Errorf("start a server: %w", err)
 	}
 	f := &mixFar{Sink: sink, folder: folder, sums: map[uint64]string{}}
 	for i := range int64(3) {
-		c := endpointtest.Content{Seed: seed<<20 + 1<<19 + uint64(i), Generation: 1, Size: size*(i+1)/4 - 7}
+		c := webtest.Content{Seed: seed<<20 + 1<<19 + uint64(i), Generation: 1, Size: size*(i+1)/4 - 7}
 		f.sources = append(f.sources, c)
 		if err := f.write(c); err != nil {
 			sink.Close()
@@ -40,11 +40,11 @@ func startMixFar(host, folder string, seed uint64, rate, size int64) (*mixFar, e
 	return f, nil
 }
 
-func (f *mixFar) path(c endpointtest.Content) string {
+func (f *mixFar) path(c webtest.Content) string {
 	return filepath.Join(f.folder, fmt.Sprintf("source-%d", c.Seed))
 }
 
-func (f *mixFar) write(c endpointtest.Content) error {
+func (f *mixFar) write(c webtest.Content) error {
 	file, err := os.Create(f.path(c))
 	if err != nil {
 		return fmt.Errorf("write what is uploaded: %w", err)

@@ -13,8 +13,8 @@ import (
 	"godwit/chaos/history"
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 const (
@@ -58,7 +58,7 @@ const oneByOne = "queue-0"
 type mixJob struct {
 	id      string
 	purpose purpose
-	content endpointtest.Content
+	content webtest.Content
 	whole   bool
 	// expect is the code that one fails with that is condemned.
 	expect string
@@ -217,7 +217,7 @@ func (l *mixLoad) job(p purpose) *mixJob {
 		if j.whole {
 			size = min(size, 2*mib) // each interruption costs everything
 		}
-		j.content = endpointtest.Content{Seed: l.m.opts.Seed<<20 + uint64(l.serial), Generation: 1, Size: size}
+		j.content = webtest.Content{Seed: l.m.opts.Seed<<20 + uint64(l.serial), Generation: 1, Size: size}
 		l.m.origin.Add(id, j.content, j.whole)
 	}
 	return j

@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // mixResults are objects as their store has them, past every proxy.
@@ -76,13 +76,13 @@ func (f folderResults) remove(name string) error { return os.Remove(filepath.Joi
 // verify reads a result to its end and says which generation it is, and what is
 // wrong with it.
 func (j *mixJob) verify(r io.Reader, size int64) (generation int, wrong string) {
-	var first [endpointtest.BlockSize]byte
-	head, err := io.ReadFull(r, first[:min(j.content.Size, endpointtest.BlockSize)])
+	var first [webtest.BlockSize]byte
+	head, err := io.ReadFull(r, first[:min(j.content.Size, webtest.BlockSize)])
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
 		return 0, err.Error()
 	}
 	c := j.content
-	c.Generation = endpointtest.GenerationIn(first[:head])
+	c.Generation = webtest.GenerationIn(first[:head])
 	if err := c.Verify(io.MultiReader(bytes.NewReader(first[:head]), r)); err != nil {
 		return int(c.Generation), fmt.Sprintf("%v (%d bytes)", err, size)
 	}

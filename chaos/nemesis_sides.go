@@ -7,7 +7,7 @@ import (
 
 	"godwit/chaos/proxy"
 	"godwit/chaos/servers"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // storeNemeses have the store answer wrongly, late or not at all.
@@ -70,10 +70,10 @@ func strikeOrigin(f servers.Fault) func(*mix, *mathrand.Rand) *strike {
 }
 
 func strikeFar(m *mix, dice *mathrand.Rand) *strike {
-	kind, at := []endpointtest.SinkFaultKind{endpointtest.FaultCut, endpointtest.FaultLost}[dice.IntN(2)], dice.Int64N(2*mib)
+	kind, at := []webtest.SinkFaultKind{webtest.FaultCut, webtest.FaultLost}[dice.IntN(2)], dice.Int64N(2*mib)
 	times, hold := 1+dice.IntN(4), m.lasts(dice, 2, 8)
 	return &strike{side: true, hold: hold, detail: fmt.Sprintf("%d requests", times), begin: func(context.Context) (undo, error) {
-		m.far.Fault(endpointtest.SinkFault{Kind: kind, Method: "PUT", At: at, Times: times})
+		m.far.Fault(webtest.SinkFault{Kind: kind, Method: "PUT", At: at, Times: times})
 		return func(context.Context) error { m.far.Heal(); return nil }, nil
 	}}
 }

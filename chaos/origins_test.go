@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // contentSize is the size of what origins serve here: a part and a bit, since the
@@ -16,80 +16,80 @@ const contentSize = 18<<20 + 12345
 // originCase is an origin that misbehaves, and what must come of it.
 type originCase struct {
 	name     string
-	behavior endpointtest.Behavior
+	behavior webtest.Behavior
 	// arm prepares the origin further.
-	arm  func(o *endpointtest.Origin)
+	arm  func(o *webtest.Origin)
 	args []string
 	// code is that of the failure, "" when the content must arrive.
 	code string
 }
 
 func originCases() []originCase {
-	type b = endpointtest.Behavior
+	type b = webtest.Behavior
 	few := []string{"--retries", "1"}
 	cut := b{CutAt: contentSize / 2, CutTimes: 1}
 	cases := []originCase{
 		{name: "correct"},
-		{name: "without ranges", behavior: b{Ranges: endpointtest.RangesOff}},
-		{name: "without length", behavior: b{Ranges: endpointtest.RangesOff, Length: endpointtest.LengthNone}},
-		{name: "ended by close", behavior: b{Ranges: endpointtest.RangesOff, Length: endpointtest.LengthClose}},
-		{name: "ranges without length", behavior: b{Length: endpointtest.LengthNone}},
-		{name: "weak tag", behavior: b{ETag: endpointtest.ETagWeak}},
-		{name: "old date only", behavior: b{ETag: endpointtest.ETagNone}},
-		{name: "recent date only", behavior: b{ETag: endpointtest.ETagNone, Modified: endpointtest.ModifiedRecent}},
-		{name: "no validator", behavior: b{ETag: endpointtest.ETagNone, Modified: endpointtest.ModifiedNone}},
-		{name: "206 unasked", behavior: b{Ranges: endpointtest.RangesAlways}},
-		{name: "short ranges", behavior: b{Ranges: endpointtest.RangesShort}},
-		{name: "unknown total", behavior: b{Ranges: endpointtest.RangesUnknownTotal}},
-		{name: "wrong start", behavior: b{Ranges: endpointtest.RangesWrongStart}},
-		{name: "wrong total", behavior: b{Ranges: endpointtest.RangesWrongTotal}},
-		{name: "206 without Content-Range", behavior: b{Ranges: endpointtest.RangesNoHeader}},
-		{name: "206 with star", behavior: b{Ranges: endpointtest.RangesUnsatisfied}},
-		{name: "multipart", behavior: b{Ranges: endpointtest.RangesMultipart}},
-		{name: "416 to all", behavior: b{Ranges: endpointtest.RangesRefused}},
+		{name: "without ranges", behavior: b{Ranges: webtest.RangesOff}},
+		{name: "without length", behavior: b{Ranges: webtest.RangesOff, Length: webtest.LengthNone}},
+		{name: "ended by close", behavior: b{Ranges: webtest.RangesOff, Length: webtest.LengthClose}},
+		{name: "ranges without length", behavior: b{Length: webtest.LengthNone}},
+		{name: "weak tag", behavior: b{ETag: webtest.ETagWeak}},
+		{name: "old date only", behavior: b{ETag: webtest.ETagNone}},
+		{name: "recent date only", behavior: b{ETag: webtest.ETagNone, Modified: webtest.ModifiedRecent}},
+		{name: "no validator", behavior: b{ETag: webtest.ETagNone, Modified: webtest.ModifiedNone}},
+		{name: "206 unasked", behavior: b{Ranges: webtest.RangesAlways}},
+		{name: "short ranges", behavior: b{Ranges: webtest.RangesShort}},
+		{name: "unknown total", behavior: b{Ranges: webtest.RangesUnknownTotal}},
+		{name: "wrong start", behavior: b{Ranges: webtest.RangesWrongStart}},
+		{name: "wrong total", behavior: b{Ranges: webtest.RangesWrongTotal}},
+		{name: "206 without Content-Range", behavior: b{Ranges: webtest.RangesNoHeader}},
+		{name: "206 with star", behavior: b{Ranges: webtest.RangesUnsatisfied}},
+		{name: "multipart", behavior: b{Ranges: webtest.RangesMultipart}},
+		{name: "416 to all", behavior: b{Ranges: webtest.RangesRefused}},
 		{name: "br", behavior: b{Encoding: "br"}},
-		{name: "announces more", behavior: b{Ranges: endpointtest.RangesOff, Length: endpointtest.LengthLong}, args: few, code: "net.reset"},
+		{name: "announces more", behavior: b{Ranges: webtest.RangesOff, Length: webtest.LengthLong}, args: few, code: "net.reset"},
 		{name: "429 twice", behavior: b{Status: 429, StatusTimes: 2, RetryAfter: "1"}},
 		{name: "503 three times", behavior: b{Status: 503, StatusTimes: 3}},
-		{name: "503 for ever", behavior: b{Status: 503, StatusTimes: endpointtest.Always}, args: []string{"--retries", "1"}, code: "http.unavailable"},
-		{name: "404", behavior: b{Status: 404, StatusTimes: endpointtest.Always}, code: "http.status"},
-		{name: "204", behavior: b{Status: 204, StatusTimes: endpointtest.Always}, code: "http.status"},
-		{name: "304", behavior: b{Status: 304, StatusTimes: endpointtest.Always}, code: "http.status"},
+		{name: "503 for ever", behavior: b{Status: 503, StatusTimes: webtest.Always}, args: []string{"--retries", "1"}, code: "http.unavailable"},
+		{name: "404", behavior: b{Status: 404, StatusTimes: webtest.Always}, code: "http.status"},
+		{name: "204", behavior: b{Status: 204, StatusTimes: webtest.Always}, code: "http.status"},
+		{name: "304", behavior: b{Status: 304, StatusTimes: webtest.Always}, code: "http.status"},
 		{name: "large header", behavior: b{HeaderBytes: 12 << 20}, code: "http.protocol"},
 		{name: "103 ten thousand times", behavior: b{Informational: 10000}},
 		{name: "one at a time", behavior: b{MaxActive: 1, Rate: 12 << 20}, args: []string{"--retries", "5"}},
-		{name: "change half-way", behavior: cut, arm: func(o *endpointtest.Origin) { o.When(contentSize/2, o.Change) }},
+		{name: "change half-way", behavior: cut, arm: func(o *webtest.Origin) { o.When(contentSize/2, o.Change) }},
 		{
-			name: "change half-way without ranges", behavior: b{Ranges: endpointtest.RangesOff, CutAt: contentSize / 2, CutTimes: 1},
-			arm: func(o *endpointtest.Origin) { o.When(contentSize/2, o.Change) },
+			name: "change half-way without ranges", behavior: b{Ranges: webtest.RangesOff, CutAt: contentSize / 2, CutTimes: 1},
+			arm: func(o *webtest.Origin) { o.When(contentSize/2, o.Change) },
 		},
 		{
-			name: "change without a tag", behavior: b{ETag: endpointtest.ETagNone, CutAt: contentSize / 2, CutTimes: 1},
-			arm: func(o *endpointtest.Origin) { o.When(contentSize/2, o.Change) },
+			name: "change without a tag", behavior: b{ETag: webtest.ETagNone, CutAt: contentSize / 2, CutTimes: 1},
+			arm: func(o *webtest.Origin) { o.When(contentSize/2, o.Change) },
 		},
-		{name: "longer half-way", behavior: cut, arm: func(o *endpointtest.Origin) {
+		{name: "longer half-way", behavior: cut, arm: func(o *webtest.Origin) {
 			o.When(contentSize/2, func() { o.Resize(contentSize + 4096) })
 		}},
-		{name: "shorter half-way", behavior: cut, arm: func(o *endpointtest.Origin) { o.When(contentSize/2, func() { o.Resize(4096) }) }},
-		{name: "changes for ever", behavior: b{CutAt: contentSize / 2, CutTimes: endpointtest.Always}, arm: changeAlways, code: "source.changed"},
+		{name: "shorter half-way", behavior: cut, arm: func(o *webtest.Origin) { o.When(contentSize/2, func() { o.Resize(4096) }) }},
+		{name: "changes for ever", behavior: b{CutAt: contentSize / 2, CutTimes: webtest.Always}, arm: changeAlways, code: "source.changed"},
 		{name: "asked with POST", behavior: b{Rate: 16 << 20}, args: []string{"-X", "POST"}},
-		{name: "stops answering ranges", arm: func(o *endpointtest.Origin) {
-			o.When(contentSize/2, func() { o.Set(func(b *endpointtest.Behavior) { b.Ranges = endpointtest.RangesOff }) })
+		{name: "stops answering ranges", arm: func(o *webtest.Origin) {
+			o.When(contentSize/2, func() { o.Set(func(b *webtest.Behavior) { b.Ranges = webtest.RangesOff }) })
 		}},
 	}
 	random := rand.New(rand.NewPCG(4711, 1))
 	for i := range 12 {
-		at, mode := random.Int64N(contentSize), endpointtest.CutMode(i%2)
+		at, mode := random.Int64N(contentSize), webtest.CutMode(i%2)
 		cases = append(cases, originCase{
 			name:     fmt.Sprintf("cut %d at %d", mode, at),
-			behavior: b{CutAt: at, CutTimes: 1 + i%3, Cut: mode, Ranges: endpointtest.RangeMode(i / 3 % 2)},
+			behavior: b{CutAt: at, CutTimes: 1 + i%3, Cut: mode, Ranges: webtest.RangeMode(i / 3 % 2)},
 		})
 	}
 	return cases
 }
 
 // changeAlways begins a new generation whenever half of the content was served.
-func changeAlways(o *endpointtest.Origin) {
+func changeAlways(o *webtest.Origin) {
 	for n := int64(1); n < 100; n++ {
 		o.When(n*(contentSize/2), o.Change)
 	}
@@ -107,7 +107,7 @@ func TestOrigins(t *testing.T) {
 			}
 			t.Run(c.name+"/"+kind, func(t *testing.T) {
 				t.Parallel()
-				o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 3, Behavior: c.behavior})
+				o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 3, Behavior: c.behavior})
 				if c.arm != nil {
 					c.arm(o)
 				}
@@ -121,7 +121,7 @@ func TestOrigins(t *testing.T) {
 				}
 				// Answers that began before a change go on with what they began with, so
 				// that either version may arrive, but one as a whole.
-				first := endpointtest.Content{Seed: 3, Generation: 1, Size: contentSize}
+				first := webtest.Content{Seed: 3, Generation: 1, Size: contentSize}
 				dest.holds(t, first, o.Content())
 			})
 		}

@@ -5,17 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // TestChecksum publishes nothing that is not what was declared.
 func TestChecksum(t *testing.T) {
 	t.Parallel()
 	for kind, make := range destinations {
-		for name, ranges := range map[string]endpointtest.RangeMode{"parts": endpointtest.RangesOn, "stream": endpointtest.RangesOff} {
+		for name, ranges := range map[string]webtest.RangeMode{"parts": webtest.RangesOn, "stream": webtest.RangesOff} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				t.Parallel()
-				o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 5, Behavior: endpointtest.Behavior{Ranges: ranges}})
+				o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 5, Behavior: webtest.Behavior{Ranges: ranges}})
 				dest := make(t)
 				got := fetch(t, dest, o.URL("/f"), "--checksum", "sha256:"+strings.Repeat("0a", 32))
 				judge(t, got, "checksum.mismatch")
@@ -55,7 +55,7 @@ func TestIfExists(t *testing.T) {
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
 				t.Parallel()
-				o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 6})
+				o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 6})
 				dest := make(t)
 				if c.late {
 					o.When(contentSize/2, func() { dest.put(t, old) })

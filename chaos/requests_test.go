@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestBadRequests sends requests that are wrong whatever they ask for.
@@ -171,8 +171,8 @@ func (s *server) code(procedure, body string) string {
 func TestIdempotence(t *testing.T) {
 	t.Parallel()
 	finish := make(chan struct{})
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 14, Behavior: endpointtest.Behavior{
-		StallAt: contentSize - 1, StallTimes: endpointtest.Always, StallUntil: finish,
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 14, Behavior: webtest.Behavior{
+		StallAt: contentSize - 1, StallTimes: webtest.Always, StallUntil: finish,
 	}})
 	s := serve(t, nil)
 	create := func(id, path, file string) string {
@@ -217,7 +217,7 @@ func TestIdempotence(t *testing.T) {
 	matches(t, s.file("one"), o.Content())
 	expect("", "CreateTransfer", create("one", "/f", "one"))
 	expect("state.conflict", "PauseTransfer", `{"id":"one"}`)
-	o.Set(func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = 404, endpointtest.Always })
+	o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = 404, webtest.Always })
 	expect("", "CreateTransfer", create("bad", "/f", "bad"))
 	s.ended("bad")
 	expect("state.conflict", "ResumeTransfer", `{"id":"bad"}`)
@@ -231,7 +231,7 @@ func TestIdempotence(t *testing.T) {
 // TestBadPlaces sends downloads to places that are no file of the root.
 func TestBadPlaces(t *testing.T) {
 	t.Parallel()
-	o := endpointtest.New(t, endpointtest.Options{Size: 1000, Seed: 15})
+	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 15})
 	s := serve(t, nil)
 	outside := t.TempDir()
 	target := filepath.Join(outside, "target")
@@ -302,7 +302,7 @@ func TestBadPlaces(t *testing.T) {
 func TestBadAnswers(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
-	o := endpointtest.New(t, endpointtest.Options{Size: 1000, Seed: 16})
+	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 16})
 	size := func(n int64) *int64 { return &n }
 	retries := int32(0)
 	for i, c := range []struct {

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -25,8 +25,8 @@ func placed(where string) string { return "SECRET-" + where + "-8d1f" }
 func TestSecrets(t *testing.T) {
 	t.Parallel()
 	h := newHaystack(t)
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 11})
-	mirror := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 11})
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})
+	mirror := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})
 	o.Redirect("/moved", 302, mirror.URL("/f?sig="+placed("location")))
 	o.Redirect("/nowhere", 302, "ftp://127.0.0.1:9/?sig="+placed("badlocation"))
 	fake := s3test.NewFake(t)
@@ -63,7 +63,7 @@ func TestSecrets(t *testing.T) {
 	bad.Mirrors = nil
 	s.create(bad)
 	s.ended("bad")
-	o.Set(func(b *endpointtest.Behavior) { b.Rate = 4 << 20 })
+	o.Set(func(b *webtest.Behavior) { b.Rate = 4 << 20 })
 	s.create(secret("canceled", "/f", "file://"+s.file("canceled")))
 	s.until("canceled", in(pb.Transfer_RUNNING))
 	if _, err := s.Cancel(t.Context(), "canceled", "enough"); err != nil {
@@ -81,7 +81,7 @@ func TestSecrets(t *testing.T) {
 	}
 	s.Kill()
 	h.texts["log before the kill"] = s.Stdout() + s.Stderr()
-	o.Set(func(b *endpointtest.Behavior) { b.Rate = 0 })
+	o.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	s.run(client.Config{})
 	s.Client = h.client(s)
 	if last := s.ended("killed"); last.GetStatus() != pb.Transfer_COMPLETED {
@@ -107,7 +107,7 @@ func TestSecrets(t *testing.T) {
 func TestSecretsOfCommands(t *testing.T) {
 	t.Parallel()
 	h := newHaystack(t)
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 12})
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 12})
 	body := h.secretFile("body", placed("body"))
 	data := t.TempDir()
 	h.roots = append(h.roots, data)
@@ -142,7 +142,7 @@ func TestSecretsOfCommands(t *testing.T) {
 // sealed with: the transfers that need it say so, and the server lives.
 func TestWrongSecretsKey(t *testing.T) {
 	t.Parallel()
-	o := endpointtest.New(t, endpointtest.Options{Size: 1000, Seed: 13})
+	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 13})
 	s := serve(t, nil)
 	want := download("sealed", o.URL("/f")+"?sig="+placed("query"), s.file("f"))
 	if _, err := s.Create(t.Context(), want, false); err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"godwit/chaos/nodes"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestSecretsOfWatches follows transfers that hold secrets while they run: from
@@ -16,7 +16,7 @@ import (
 func TestSecretsOfWatches(t *testing.T) {
 	t.Parallel()
 	h := newHaystack(t)
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 19, Behavior: endpointtest.Behavior{
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 19, Behavior: webtest.Behavior{
 		Rate: 2 << 20, Status: 503, StatusTimes: 1,
 	}})
 	o.Redirect("/moved", 307, o.URL("/f")+"?sig="+placed("location"))

@@ -14,15 +14,15 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestStopAndGoOn stops a server in the middle of a transfer: it ends well, and its
 // successor goes on with what is safe.
 func TestStopAndGoOn(t *testing.T) {
 	t.Parallel()
-	o := endpointtest.New(t, endpointtest.Options{Size: size, Seed: 8, Behavior: endpointtest.Behavior{Rate: rate}})
+	o := webtest.New(t, webtest.Options{Size: size, Seed: 8, Behavior: webtest.Behavior{Rate: rate}})
 	s := serve(t, nil)
 	big := download("big", o.URL("/big"), s.file("big"))
 	big.Connections = 2
@@ -52,7 +52,7 @@ func TestStopAndGoOn(t *testing.T) {
 func TestKillUnderLoad(t *testing.T) {
 	t.Parallel()
 	const transfers, each = 50, 4 << 20
-	o := endpointtest.New(t, endpointtest.Options{Size: each, Seed: 9, Behavior: endpointtest.Behavior{Rate: 16 << 20}})
+	o := webtest.New(t, webtest.Options{Size: each, Seed: 9, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	s := serve(t, nil)
 	for i := range transfers {
 		id := fmt.Sprintf("t%d", i)
@@ -145,7 +145,7 @@ func TestDiskFull(t *testing.T) {
 		t.Skipf("no small disk can be made here: %v", err)
 	}
 	t.Cleanup(func() { _ = syscall.Unmount(small, syscall.MNT_DETACH) }) // gone with the test's folder at the latest
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 10})
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 10})
 	path := filepath.Join(small, "f")
 	s.create(download("full", o.URL("/f"), path))
 	stuck := s.until("full", func(t *pb.Transfer) bool { return t.GetError().GetCode() == "store.full" })
@@ -177,7 +177,7 @@ func TestDeadStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := []string{"AWS_ACCESS_KEY_ID=" + canary, "AWS_SECRET_ACCESS_KEY=" + canary, "AWS_ENDPOINT_URL=" + endpoint}
-	o := endpointtest.New(t, endpointtest.Options{Size: 1000})
+	o := webtest.New(t, webtest.Options{Size: 1000})
 	s := serve(t, env)
 	_, err = s.Create(t.Context(), &pb.Transfer{
 		Id: "dead", Source: &pb.Endpoint{Url: o.URL("/f")},
@@ -203,7 +203,7 @@ func TestDeadStore(t *testing.T) {
 // umask: nobody else may read what is theirs, nor write their results.
 func TestCarelessUmask(t *testing.T) {
 	t.Parallel()
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 17, Behavior: endpointtest.Behavior{Rate: 16 << 20}})
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 17, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	home := t.TempDir()
 	careless := func(args ...string) *nodes.Process {
 		p, err := nodes.Start("/bin/sh", append([]string{"-c", `umask 000; exec "$@"`, "sh", binary(t)}, args...), environment(t))

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -33,7 +33,7 @@ var denials = []struct {
 // they refuse is not asked for again, the cause is shown, and nothing is left.
 func TestStoresThatDeny(t *testing.T) {
 	t.Parallel()
-	o := endpointtest.New(t, endpointtest.Options{Size: contentSize, Seed: 18})
+	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 18})
 	for _, c := range denials {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -81,7 +81,7 @@ func TestStoresThatDeny(t *testing.T) {
 }
 
 // goesOn retries the transfer once its store takes it: nothing is fetched again.
-func goesOn(t *testing.T, s *server, o *endpointtest.Origin) {
+func goesOn(t *testing.T, s *server, o *webtest.Origin) {
 	t.Helper()
 	if _, err := s.Retry(t.Context(), "t"); err != nil {
 		t.Fatal(err)

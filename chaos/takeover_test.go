@@ -16,10 +16,10 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
-	"godwit/endpoint/ftp/ftptest"
-	"godwit/endpoint/sftp/sftptest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -65,7 +65,7 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	c, fake := threeNodes(ctx, t)
-	origin := endpointtest.New(t, endpointtest.Options{Size: size, Seed: 3, Behavior: endpointtest.Behavior{Rate: rate}})
+	origin := webtest.New(t, webtest.Options{Size: size, Seed: 3, Behavior: webtest.Behavior{Rate: rate}})
 	_, err := c.Nodes()[0].Create(ctx, &pb.Transfer{
 		Id: "big", Source: &pb.Endpoint{Url: origin.URL("/big")}, Destination: &pb.Endpoint{Url: "s3://results/big"}, PartSize: 5 * mib, Connections: 2,
 	}, true)

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestThousand submits a thousand transfers at once to a node with a small
@@ -24,10 +24,10 @@ func TestThousand(t *testing.T) {
 	const budget = 256 << 20
 	s := serve(t, nil, "--memory-budget", "256M", "--log-level", "info")
 	random := rand.New(rand.NewPCG(1, 1000))
-	origins := make([]*endpointtest.Origin, 16)
+	origins := make([]*webtest.Origin, 16)
 	for i := range origins {
 		size := int64(64<<10) << (i % 5)
-		origins[i] = endpointtest.New(t, endpointtest.Options{Seed: uint64(i), Size: size - random.Int64N(size/4)})
+		origins[i] = webtest.New(t, webtest.Options{Seed: uint64(i), Size: size - random.Int64N(size/4)})
 	}
 	submit, ctx := errgroup.WithContext(t.Context())
 	submit.SetLimit(16)

@@ -7,8 +7,8 @@ import (
 
 	"godwit/chaos/nodes"
 	"godwit/cluster/placement"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -30,7 +30,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	origin := endpointtest.New(t, endpointtest.Options{Size: size, Seed: 5, Behavior: endpointtest.Behavior{Rate: rate}})
+	origin := webtest.New(t, webtest.Options{Size: size, Seed: 5, Behavior: webtest.Behavior{Rate: rate}})
 	_, err = c.Nodes()[0].CreateWarmSet(ctx, &pb.WarmSet{
 		Name: "w", Manifest: []byte(origin.URL("/a") + "\n" + origin.URL("/b") + "\n"),
 		Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "s3://results/warm/"}, PartSize: 5 * mib},
@@ -47,7 +47,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	}
 	keeper := c.Node(placement.OwnerOfKey(members, "warm/w"))
 	keeper.Kill()
-	origin.Set(func(b *endpointtest.Behavior) { b.Rate = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	var shown *pb.WarmSet
 	for shown == nil || shown.GetRunning() {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {

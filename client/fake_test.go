@@ -13,9 +13,9 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/backend/webtest"
 )
 
 // fakeServer is a server whose methods each test defines. The fields are set before it starts;
@@ -199,7 +199,7 @@ func handler(f *fakeServer) http.Handler {
 // unusedURL is the URL of an address that no server listens on.
 func unusedURL(t *testing.T) string {
 	t.Helper()
-	return "http://" + endpointtest.FreeAddress()
+	return "http://" + webtest.FreeAddress()
 }
 
 func connectTo(t *testing.T, servers ...string) *client.Client {

@@ -13,8 +13,8 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 func TestWaitSurvivesBrokenStreams(t *testing.T) {
@@ -50,7 +50,7 @@ func TestWaitSurvivesBrokenStreams(t *testing.T) {
 
 // The server stops and starts again at the same address.
 func TestWatchSurvivesARestart(t *testing.T) {
-	listener, err := net.Listen("tcp", endpointtest.FreeAddress())
+	listener, err := net.Listen("tcp", webtest.FreeAddress())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"godwit/cluster"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // onSockets starts a node on real sockets of 127.0.0.1 that ends with the test.
@@ -50,7 +50,7 @@ type port struct {
 
 func listening(t *testing.T) *port {
 	t.Helper()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", endpointtest.FreeAddress())
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", webtest.FreeAddress())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var nodeNames = []string{"node1", "node2", "node3"}
@@ -44,7 +44,7 @@ func up(t *testing.T, settings ...string) *project {
 	}
 	p.command = append(p.command, "-f", "compose.yaml")
 	for i := range nodeNames {
-		address := endpointtest.FreeAddress()
+		address := webtest.FreeAddress()
 		p.env = append(p.env, fmt.Sprintf("NODE%d_PORT=%s", i+1, strings.TrimPrefix(address, "127.0.0.1:")))
 		p.servers = append(p.servers, "http://"+address)
 	}
@@ -132,14 +132,14 @@ func (p *project) log(ctx context.Context, service string) string {
 
 // slowOrigin is this process: containers reach it as host.docker.internal. One
 // connection takes half a minute, so that there is time to kill.
-func slowOrigin(t *testing.T) *endpointtest.Origin {
+func slowOrigin(t *testing.T) *webtest.Origin {
 	t.Helper()
-	return endpointtest.New(t, endpointtest.Options{
-		Addr: "0.0.0.0:0", Seed: 6, Size: 64 << 20, Behavior: endpointtest.Behavior{Rate: 1 << 20},
+	return webtest.New(t, webtest.Options{
+		Addr: "0.0.0.0:0", Seed: 6, Size: 64 << 20, Behavior: webtest.Behavior{Rate: 1 << 20},
 	})
 }
 
-func seenByContainers(origin *endpointtest.Origin, path string) string {
+func seenByContainers(origin *webtest.Origin, path string) string {
 	_, port, _ := net.SplitHostPort(origin.Addr())
 	return "http://" + net.JoinHostPort("host.docker.internal", port) + path
 }

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // local is the script with a folder and ports of its own.
@@ -64,7 +64,7 @@ func TestLocal(t *testing.T) {
 	defer origin.Close()
 	for _, flags := range [][]string{nil, {"--tls"}} {
 		t.Run(strings.Join(append([]string{"up"}, flags...), " "), func(t *testing.T) {
-			l := local{program: program, home: filepath.Join(t.TempDir(), "local"), port: endpointtest.FreePorts(50)}
+			l := local{program: program, home: filepath.Join(t.TempDir(), "local"), port: webtest.FreePorts(50)}
 			defer func() {
 				// The nodes outlive the test when it fails.
 				cleaning := exec.CommandContext(context.WithoutCancel(t.Context()), "bash", "local.sh", "clean")

@@ -16,9 +16,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	"godwit/node"
 	"godwit/node/config"
+	"godwit/storage/backend/webtest"
 )
 
 const (
@@ -234,7 +234,7 @@ func TestAlertsAreExplained(t *testing.T) {
 func TestRulesFireWhenTheyShall(t *testing.T) {
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
-		endpointtest.Missing(t, "promtool is not installed: apt-get install prometheus")
+		webtest.Missing(t, "promtool is not installed: apt-get install prometheus")
 	}
 	for _, args := range [][]string{
 		{"check", "config", configFile}, {"check", "rules", rulesFile}, {"test", "rules", rulesTest},

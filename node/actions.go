@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/node/command"
 	"godwit/node/config"
 	"godwit/node/translate"

@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/node/config"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
@@ -121,7 +121,7 @@ func TestReceiversThatAreRefused(t *testing.T) {
 
 func TestReceiversThatMisbehave(t *testing.T) {
 	b := startBad(t, nil)
-	secure := endpointtest.New(t, endpointtest.Options{TLS: true})
+	secure := webtest.New(t, webtest.Options{TLS: true})
 	b.origin.Redirect("/moved", http.StatusTemporaryRedirect, b.origin.URL("/target"))
 	b.origin.Handle("/gone", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) }))
 	b.origin.Handle("/endless", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -260,7 +260,7 @@ func nowhere(t *testing.T, dir string, texts ...string) {
 }
 
 // received are the deliveries that a handler was sent.
-func received(o *endpointtest.Origin, path string, status func(n int) int) chan *http.Request {
+func received(o *webtest.Origin, path string, status func(n int) int) chan *http.Request {
 	out := make(chan *http.Request, 100)
 	var n atomic.Int64
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -279,7 +279,7 @@ func TestDeliveriesCannotBeForged(t *testing.T) {
 	if err := os.WriteFile(file, []byte(secret), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	origin := endpointtest.New(t, endpointtest.Options{})
+	origin := webtest.New(t, webtest.Options{})
 	deliveries := received(origin, "/hook", func(int) int { return http.StatusNoContent })
 	b := startBad(t, func(c *config.Config) {
 		c.Channels = map[string]config.Channel{"ops": {Webhook: origin.URL("/hook"), SecretFile: file}}

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
@@ -23,13 +23,13 @@ import (
 type badNode struct {
 	*Node
 	t      *testing.T
-	origin *endpointtest.Origin
+	origin *webtest.Origin
 	root   string
 }
 
 func startBad(t *testing.T, change func(*config.Config)) *badNode {
 	t.Helper()
-	b := &badNode{t: t, root: t.TempDir(), origin: endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 1 << 20})}
+	b := &badNode{t: t, root: t.TempDir(), origin: webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 20})}
 	cfg := config.Config{FileRoots: []string{b.root}, EgressAllow: []string{"127.0.0.0/8"}}
 	if change != nil {
 		change(&cfg)
@@ -245,7 +245,7 @@ func TestEnabledCompletionGroup(t *testing.T) {
 	b := startBad(t, nil)
 	hooks := make(chan string, 100)
 	b.origin.Handle("/hook", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { hooks <- r.Header.Get("Webhook-Id") }))
-	b.origin.Set(func(o *endpointtest.Behavior) { o.Rate = 64 << 10 }) // 16 s
+	b.origin.Set(func(o *webtest.Behavior) { o.Rate = 64 << 10 }) // 16 s
 	b.want("", createCompletion, `{"completionGroup":{"id":"c","webhook":{"url":"`+b.origin.URL("/hook")+`"}}}`)
 	for _, id := range []string{"m1", "m2"} {
 		b.want("", createTransfer, b.transferOf(id, `,"completionGroup":"c"`))
@@ -309,7 +309,7 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 	}
 	start("done")
 	ended("done", "COMPLETED")
-	b.origin.Set(func(o *endpointtest.Behavior) { o.Status, o.StatusTimes = http.StatusForbidden, endpointtest.Always })
+	b.origin.Set(func(o *webtest.Behavior) { o.Status, o.StatusTimes = http.StatusForbidden, webtest.Always })
 	start("failed")
 	ended("failed", "FAILED")
 	for _, id := range []string{"done", "failed"} {
@@ -321,7 +321,7 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 		command(errcode.State, "Start", id, "")
 	}
 	command(errcode.State, "Retry", "done", "")
-	b.origin.Set(func(o *endpointtest.Behavior) { *o = endpointtest.Behavior{Rate: 64 << 10} })
+	b.origin.Set(func(o *webtest.Behavior) { *o = webtest.Behavior{Rate: 64 << 10} })
 	command("", "Retry", "failed", "QUEUED")
 	for _, step := range []struct{ name, status string }{
 		{"Pause", "PAUSED"},

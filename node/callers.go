@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"godwit/actors/places"
-	"godwit/endpoint/network"
+	"godwit/internal/network"
 	"godwit/node/callers"
 	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"

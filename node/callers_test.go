@@ -16,10 +16,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/api"
 	"godwit/node/callers"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/aws"
 	"godwit/storage/s3/s3test"
 )
@@ -131,7 +131,7 @@ func (s *keyedStore) wantKeys(t *testing.T, want string) {
 
 func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 	dir, one, two := t.TempDir(), newKeyedStore(t, nil), newKeyedStore(t, nil)
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	host, guest := startCommand(t, dir, "host", one.settings()), startCommand(t, dir, "guest", two.settings())
 	wantCompleted(t, host.get("a", origin.URL("/f"), "s3://bucket/key"))
 	if err := guest.create("a", origin.URL("/f"), "s3://bucket/key"); err == nil {
@@ -155,7 +155,7 @@ func TestTransferWaitsForItsCommand(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	first := startCommand(t, dir, "old", store.settings())
 	if got := first.get("a", origin.URL("/f"), "s3://bucket/key"); got.GetStatus() != pb.Transfer_FAILED {
 		t.Fatal(got)

@@ -10,9 +10,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestContinueFrom goes on from first bytes that another program has left, at the
@@ -36,7 +36,7 @@ func TestContinueFrom(t *testing.T) {
 		"there, wrong checksum": {damage: 7, there: true, vouched: true, served: size - left + compared + size},
 	} {
 		t.Run(name, func(t *testing.T) {
-			origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: size})
+			origin := webtest.New(t, webtest.Options{Seed: 3, Size: size})
 			content := make([]byte, size)
 			if _, err := origin.Content().ReadAt(content, 0); err != nil && !errors.Is(err, io.EOF) {
 				t.Fatal(err)

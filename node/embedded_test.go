@@ -13,10 +13,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/secret"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/backend/webtest"
 )
 
 func attach(t *testing.T, dir string) *Attachment {
@@ -95,7 +95,7 @@ func TestOneNodeForAllOnADataDir(t *testing.T) {
 }
 
 func TestTheNextTakesOver(t *testing.T) {
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 48 << 20, Behavior: endpointtest.Behavior{Rate: 4 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 48 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 	first := attach(t, dir)
 	second := attach(t, dir)
@@ -112,7 +112,7 @@ func TestTheNextTakesOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-second.Closed()
-	origin.Set(func(b *endpointtest.Behavior) { b.Rate = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("%v", got)
 	}

@@ -12,9 +12,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
@@ -43,8 +43,8 @@ func logged(t *testing.T, log, id string) []map[string]any {
 // the metrics count to the line of the log, from there to what the web page shows and to the
 // trace.
 func TestFindFailedTransfer(t *testing.T) {
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 1 << 10})
-	gone := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 1, Behavior: endpointtest.Behavior{Status: 404, StatusTimes: endpointtest.Always}})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 10})
+	gone := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})
 	exported, root := startCollector(t), t.TempDir()
 	var log logBuffer
 	n := startNode(t, config.Config{

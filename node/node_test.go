@@ -26,10 +26,10 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
@@ -112,7 +112,7 @@ func await(t *testing.T, client godwitv1connect.TransferServiceClient) *pb.Trans
 }
 
 func TestNodeDownloadsAFile(t *testing.T) {
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 3<<20 + 17})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 3<<20 + 17})
 	root := t.TempDir()
 	n := startNode(t, config.Config{FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}})
 	client := rpc(n)
@@ -135,7 +135,7 @@ func TestNodeDownloadsAFile(t *testing.T) {
 	noCanary(t, n.cfg.DataDir)
 }
 
-func checkContent(t *testing.T, path string, origin *endpointtest.Origin) {
+func checkContent(t *testing.T, path string, origin *webtest.Origin) {
 	t.Helper()
 	got, err := os.ReadFile(path)
 	if err != nil {
@@ -150,7 +150,7 @@ func checkContent(t *testing.T, path string, origin *endpointtest.Origin) {
 	}
 }
 
-func checkRead(t *testing.T, client godwitv1connect.TransferServiceClient, id string, origin *endpointtest.Origin) {
+func checkRead(t *testing.T, client godwitv1connect.TransferServiceClient, id string, origin *webtest.Origin) {
 	t.Helper()
 	const offset = 1 << 20
 	stream, err := client.ReadTransfer(t.Context(), connect.NewRequest(&pb.ReadTransferRequest{Id: id, Offset: offset}))
@@ -439,7 +439,7 @@ func TestTLSAndTokens(t *testing.T) {
 }
 
 func TestStopLeavesNothingOwned(t *testing.T) {
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 2, Size: 64 << 20, Behavior: endpointtest.Behavior{Rate: 4 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 2, Size: 64 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	root, data := t.TempDir(), t.TempDir()
 	cfg := config.Config{
 		DataDir: data, FileRoots: []string{root}, EgressAllow: []string{"127.0.0.0/8"}, APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0",
@@ -470,7 +470,7 @@ func TestStopLeavesNothingOwned(t *testing.T) {
 	if _, err := net.Dial("tcp", n.Addr()); err == nil {
 		t.Error("the API still listens")
 	}
-	origin.Set(func(b *endpointtest.Behavior) { b.Rate = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	again := startNode(t, config.Config{DataDir: data, FileRoots: cfg.FileRoots, EgressAllow: cfg.EgressAllow})
 	if got := await(t, rpc(again)); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("%v", got)

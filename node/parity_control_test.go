@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var parityControl = []parityLine{
@@ -164,7 +164,7 @@ func paritySameSource(t *testing.T) {
 func parityOtherSource(t *testing.T) {
 	o := newOrigin(t)
 	turnOn(o, "/f", 300<<10)
-	other := endpointtest.New(t, endpointtest.Options{Seed: 8, Size: o.Content().Size})
+	other := webtest.New(t, webtest.Options{Seed: 8, Size: o.Content().Size})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
 	p.stored("t", 4*parityPart)
@@ -202,9 +202,9 @@ func parityPriority(t *testing.T) {
 
 func parityRetry(t *testing.T) {
 	const half = 8 * parityPart
-	o := newOrigin(t, func(b *endpointtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, endpointtest.CutClose })
+	o := newOrigin(t, func(b *webtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, webtest.CutClose })
 	o.When(half, func() {
-		o.Set(func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, endpointtest.Always })
+		o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, webtest.Always })
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -212,7 +212,7 @@ func parityRetry(t *testing.T) {
 	if failed.GetError().GetCode() != "http.status" || failed.GetError().GetWebErrorStatus() != "NOT_FOUND" || failed.GetProgress().GetBytesDone() != half {
 		t.Errorf("failed with %v and %v", failed.GetError(), failed.GetProgress())
 	}
-	o.Set(func(b *endpointtest.Behavior) { b.Status = 0 })
+	o.Set(func(b *webtest.Behavior) { b.Status = 0 })
 	must(p.c.Retry(p.ctx, "t"))(p)
 	got := p.completed("t", o)
 	if o.BytesServed() != o.Content().Size || got.GetProgress().GetRestarts() > 0 {
@@ -222,7 +222,7 @@ func parityRetry(t *testing.T) {
 
 func parityPurge(t *testing.T) {
 	const half = 8 * parityPart
-	o := newOrigin(t, func(b *endpointtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, endpointtest.CutClose })
+	o := newOrigin(t, func(b *webtest.Behavior) { b.CutAt, b.CutTimes, b.Cut = half, 1, webtest.CutClose })
 	tap := turnOn(o, "/f", 300<<10)
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -252,7 +252,7 @@ func parityPurge(t *testing.T) {
 	p.create(p.spec("again", o.URL("/f"))) // nothing of it is in the way
 
 	o.When(half, func() {
-		o.Set(func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, endpointtest.Always })
+		o.Set(func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, webtest.Always })
 	})
 	p.create(p.spec("failed", o.URL("/other")))
 	p.status("failed", pb.Transfer_FAILED)

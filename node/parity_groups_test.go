@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var parityGroups = []parityLine{
@@ -22,7 +22,7 @@ var parityGroups = []parityLine{
 
 // queue makes a serialized group "q" of so many members t0, t1, …, the first of
 // which is held by the tap.
-func (p *parity) queue(o *endpointtest.Origin, members int) (*tap, []string) {
+func (p *parity) queue(o *webtest.Origin, members int) (*tap, []string) {
 	p.Helper()
 	tap := turnOn(o, "/t0", 300<<10)
 	must(p.c.CreateGroup(p.ctx, &pb.Group{Name: "q", Behavior: pb.Group_SERIALIZED}))(p)
@@ -39,7 +39,7 @@ func (p *parity) queue(o *endpointtest.Origin, members int) (*tap, []string) {
 }
 
 // asked are the paths that an origin was asked for, without repetitions in a row.
-func asked(o *endpointtest.Origin) (paths []string) {
+func asked(o *webtest.Origin) (paths []string) {
 	for _, r := range o.Requests() {
 		paths = append(paths, r.Path)
 	}

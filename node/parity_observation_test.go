@@ -18,8 +18,8 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var parityObservation = []parityLine{
@@ -38,8 +38,8 @@ var parityObservation = []parityLine{
 // Content of unknown length from a server without ranges begins again at each
 // connection.
 func parityProgress(t *testing.T) {
-	o := newOrigin(t, func(b *endpointtest.Behavior) {
-		b.Ranges, b.Length, b.StallAt, b.StallTimes = endpointtest.RangesOff, endpointtest.LengthNone, 8*parityPart, 1
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.Ranges, b.Length, b.StallAt, b.StallTimes = webtest.RangesOff, webtest.LengthNone, 8*parityPart, 1
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -52,7 +52,7 @@ func parityProgress(t *testing.T) {
 	}
 	again := func(stallAt int64) {
 		must(p.c.Pause(p.ctx, "t"))(p)
-		o.Set(func(b *endpointtest.Behavior) { b.StallAt, b.StallTimes = stallAt, 1 })
+		o.Set(func(b *webtest.Behavior) { b.StallAt, b.StallTimes = stallAt, 1 })
 		must(p.c.Resume(p.ctx, "t"))(p)
 	}
 	again(2 * parityPart)
@@ -156,7 +156,7 @@ func parityRead(t *testing.T) {
 }
 
 // expired is an origin whose path "/expired" answers 403.
-func expired(t *testing.T) *endpointtest.Origin {
+func expired(t *testing.T) *webtest.Origin {
 	o := newOrigin(t)
 	o.Handle("/expired", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	return o

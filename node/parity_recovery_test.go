@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var parityRecovery = []parityLine{
@@ -41,8 +41,8 @@ func parityRestart(t *testing.T) {
 }
 
 func parityNoRanges(t *testing.T) {
-	o := newOrigin(t, func(b *endpointtest.Behavior) {
-		b.Ranges, b.CutAt, b.CutTimes, b.Cut = endpointtest.RangesOff, 8*parityPart, 1, endpointtest.CutClose
+	o := newOrigin(t, func(b *webtest.Behavior) {
+		b.Ranges, b.CutAt, b.CutTimes, b.Cut = webtest.RangesOff, 8*parityPart, 1, webtest.CutClose
 	})
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f")))
@@ -107,8 +107,8 @@ func parityRetries(t *testing.T) {
 
 func paritySize(t *testing.T) {
 	o := newOrigin(t)
-	endless := newOrigin(t, func(b *endpointtest.Behavior) {
-		b.Ranges, b.Length = endpointtest.RangesOff, endpointtest.LengthNone
+	endless := newOrigin(t, func(b *webtest.Behavior) {
+		b.Ranges, b.Length = webtest.RangesOff, webtest.LengthNone
 	})
 	p := newParity(t)
 	size := int64(3 * parityPart)

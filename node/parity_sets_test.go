@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 var paritySets = []parityLine{
@@ -284,7 +284,7 @@ func parityRedelivery(t *testing.T) {
 
 func parityRetrySet(t *testing.T) {
 	o, h := newOrigin(t), newHook(t, accept)
-	sick := newOrigin(t, func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, 2 }) // a part and the whole
+	sick := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusNotFound, 2 }) // a part and the whole
 	p := newParity(t)
 	p.set("s", h)
 	p.member("ok", o.URL("/f"))

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // parityLine tests one row of docs/gen/testdata/parity.md with a real node and
@@ -192,7 +192,7 @@ func (p *parity) stored(id string, bytes int64) *pb.Transfer {
 }
 
 // completed waits for the end and compares the result with the origin.
-func (p *parity) completed(id string, o *endpointtest.Origin) *pb.Transfer {
+func (p *parity) completed(id string, o *webtest.Origin) *pb.Transfer {
 	p.Helper()
 	t := p.status(id, pb.Transfer_COMPLETED)
 	checkContent(p.T, p.file(id), o)

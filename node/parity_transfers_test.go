@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -28,13 +28,13 @@ var parityTransfers = []parityLine{
 }
 
 // newOrigin has a megabyte and 17 bytes.
-func newOrigin(t *testing.T, change ...func(*endpointtest.Behavior)) *endpointtest.Origin {
+func newOrigin(t *testing.T, change ...func(*webtest.Behavior)) *webtest.Origin {
 	t.Helper()
-	opts := endpointtest.Options{Seed: 7, Size: 1<<20 + 17}
+	opts := webtest.Options{Seed: 7, Size: 1<<20 + 17}
 	for _, f := range change {
 		f(&opts.Behavior)
 	}
-	return endpointtest.New(t, opts)
+	return webtest.New(t, opts)
 }
 
 func parityDestinations(t *testing.T) {
@@ -58,7 +58,7 @@ func parityDestinations(t *testing.T) {
 
 // A form that the server wants before it gives the content, and wants again.
 func parityInlineBody(t *testing.T) {
-	o := newOrigin(t, func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
+	o := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
 	p := newParity(t)
 	spec := p.spec("t", o.URL("/form"))
 	spec.Method, spec.Body = http.MethodPost, []byte("answer=42")
@@ -201,7 +201,7 @@ func parityResponse(t *testing.T) {
 }
 
 func parityHistory(t *testing.T) {
-	o := newOrigin(t, func(b *endpointtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
+	o := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
 	p := newParity(t)
 	p.create(p.spec("t", o.URL("/f?token=CANARY")))
 	got := p.completed("t", o)

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // tap is a file of an origin that stops flowing at an offset, in bytes, until it
 // is opened: a transfer of it is under way for as long as a test needs it.
 type tap struct {
-	origin *endpointtest.Origin
+	origin *webtest.Origin
 	at     int64
 	opened chan struct{}
 	open   func()
@@ -29,7 +29,7 @@ type tap struct {
 }
 
 // turnOn serves a path of an origin by a tap that begins closed.
-func turnOn(o *endpointtest.Origin, path string, at int64) *tap {
+func turnOn(o *webtest.Origin, path string, at int64) *tap {
 	t := &tap{origin: o, at: at, opened: make(chan struct{}), left: make(chan int64, 64)}
 	t.open = sync.OnceFunc(func() { close(t.opened) })
 	o.Handle(path, t)
@@ -44,7 +44,7 @@ func (t *tap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // flow is what one answer reads.
 type flow struct {
 	tap     *tap
-	content endpointtest.Content
+	content webtest.Content
 	offset  int64
 	w       http.ResponseWriter
 	ctx     context.Context

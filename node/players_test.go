@@ -12,9 +12,9 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/time/rate"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // slow is an answer that takes its time.
@@ -44,7 +44,7 @@ func TestPlayers(t *testing.T) {
 	}
 	for _, program := range []string{"ffmpeg", "ffprobe", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
-			endpointtest.Missing(t, err)
+			webtest.Missing(t, err)
 		}
 	}
 	film := filepath.Join(t.TempDir(), "film.mov")

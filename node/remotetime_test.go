@@ -8,14 +8,14 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // TestRemoteTime gives a result the time that it has at the server.
 func TestRemoteTime(t *testing.T) {
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	path := filepath.Join(t.TempDir(), "f")
 	n := startNode(t, config.Config{FileRoots: []string{filepath.Dir(path)}, EgressAllow: []string{"127.0.0.0/8"}})
 	_, err := rpc(n).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{

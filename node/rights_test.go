@@ -7,9 +7,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -35,7 +35,7 @@ func TestRightToPutIsEnough(t *testing.T) {
 		}
 		return s3test.Fault{}
 	})
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 12 << 20})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 12 << 20})
 	client := rpc(startNode(t, config.Config{EgressAllow: []string{"127.0.0.0/8"}}))
 	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{
 		Id: "t1", Source: &pb.Endpoint{Url: origin.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://bucket/key"}, PartSize: 5 << 20, Connections: 1,

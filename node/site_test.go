@@ -5,9 +5,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -15,7 +15,7 @@ import (
 // a later process lead.
 func TestTransferStaysAtItsServer(t *testing.T) {
 	private, other := s3test.NewFake(t), s3test.NewFake(t)
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 3, Size: 1 << 10})
+	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	cfg := config.Config{DataDir: t.TempDir(), EgressAllow: []string{"127.0.0.0/8"}}
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)

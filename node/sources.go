@@ -5,13 +5,13 @@ import (
 	"strings"
 
 	"godwit/actors/places"
-	"godwit/endpoint"
-	"godwit/endpoint/ftp"
-	"godwit/endpoint/network"
-	"godwit/endpoint/sftp"
-	"godwit/endpoint/upload"
-	"godwit/endpoint/upload/protocol"
+	"godwit/internal/network"
 	"godwit/node/callers"
+	"godwit/storage/backend"
+	"godwit/storage/backend/ftp"
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/upload"
+	"godwit/storage/backend/upload/protocol"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -22,7 +22,7 @@ type SSH = callers.SSH
 // sources reads from and writes to servers, each with the client of its URL's scheme.
 type sources struct {
 	routes  *network.Routes
-	web     *endpoint.Client
+	web     *backend.Client
 	uploads *protocol.Client
 	sftp    *sftp.Client
 	ftp     *ftp.Client
@@ -30,13 +30,13 @@ type sources struct {
 
 func newSources(routes *network.Routes, ssh SSH) *sources {
 	config := routes.Config()
-	return &sources{routes: routes, web: endpoint.New(routes), uploads: protocol.New(routes), ftp: ftp.New(config), sftp: sftp.New(sftp.Config{
+	return &sources{routes: routes, web: backend.New(routes), uploads: protocol.New(routes), ftp: ftp.New(config), sftp: sftp.New(sftp.Config{
 		Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent,
 	})}
 }
 
 // Open has the client of a URL's scheme open it.
-func (s *sources) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s *sources) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	switch scheme, _, _ := strings.Cut(req.URL, ":"); scheme {
 	case "sftp":
 		return s.sftp.Open(ctx, req)

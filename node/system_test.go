@@ -16,9 +16,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -159,7 +159,7 @@ func TestNodeOnS3(t *testing.T) {
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3test.SecretKey)
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 5, Size: 20 << 20})
+	origin := webtest.New(t, webtest.Options{Seed: 5, Size: 20 << 20})
 	n := startNode(t, config.Config{StateStore: "s3://state/cluster?endpoint=" + fake.Endpoint, EgressAllow: []string{"127.0.0.0/8"}})
 	client := rpc(n)
 	_, err := client.CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: &pb.Transfer{

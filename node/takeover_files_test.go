@@ -12,9 +12,9 @@ import (
 	"connectrpc.com/connect"
 	"golang.org/x/crypto/ssh"
 
-	"godwit/endpoint/ftp/ftptest"
-	"godwit/endpoint/sftp/sftptest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
 )
 
 // TestTakeoverOfFileServers kills the process that downloads from an SFTP or FTP server at

@@ -9,8 +9,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // startHost runs another process that serves the data dir.
@@ -37,7 +37,7 @@ func startHost(t *testing.T, dir string) *exec.Cmd {
 
 func TestTakeoverFromAKilledProcess(t *testing.T) {
 	const size = 96 << 20
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 4, Size: size, Behavior: endpointtest.Behavior{Rate: 16 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 4, Size: size, Behavior: webtest.Behavior{Rate: 16 << 20}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
 	ours := attach(t, dir)
@@ -54,7 +54,7 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-ours.Closed()
-	origin.Set(func(b *endpointtest.Behavior) { b.Rate = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	got := goOn(t, dir)
 	if got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("%v", got)

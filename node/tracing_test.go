@@ -15,10 +15,10 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/backend/webtest"
 )
 
 // attribute returns the text of an attribute, "" if it is missing.
@@ -56,7 +56,7 @@ func startCollector(t *testing.T) <-chan *tracepb.Span {
 func TestTraceOverATakeover(t *testing.T) {
 	const size, trace, caller = 8 << 20, "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	exported := startCollector(t)
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 5, Size: size, Behavior: endpointtest.Behavior{StallAt: size - 1, StallTimes: endpointtest.Always}})
+	origin := webtest.New(t, webtest.Options{Seed: 5, Size: size, Behavior: webtest.Behavior{StallAt: size - 1, StallTimes: webtest.Always}})
 	dir, dest := t.TempDir(), filepath.Join(t.TempDir(), "f")
 	other := startHost(t, dir)
 	ours := attach(t, dir)
@@ -73,7 +73,7 @@ func TestTraceOverATakeover(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-ours.Closed()
-	origin.Set(func(b *endpointtest.Behavior) { b.StallTimes = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.StallTimes = 0 })
 	if got := goOn(t, dir); got.GetStatus() != pb.Transfer_COMPLETED {
 		t.Fatalf("%v", got)
 	}
@@ -101,7 +101,7 @@ func TestWebhookCarriesTheTrace(t *testing.T) {
 			got := make(chan string, 1)
 			receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got <- r.Header.Get("Traceparent") }))
 			defer receiver.Close()
-			origin := endpointtest.New(t, endpointtest.Options{Seed: 6, Size: 1000})
+			origin := webtest.New(t, webtest.Options{Seed: 6, Size: 1000})
 			dir := t.TempDir()
 			n := startNode(t, config.Config{FileRoots: []string{dir}, EgressAllow: []string{"127.0.0.0/8"}})
 			groups := godwitv1connect.NewCompletionServiceClient(http.DefaultClient, "http://"+n.Addr())

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/errcode"
 )
 
@@ -19,7 +19,7 @@ type body struct {
 	ctx     context.Context
 	source  *Source
 	answer  Answer
-	content endpointtest.Content
+	content webtest.Content
 	// at and end are offsets in the content, sent is what was delivered.
 	at, end, sent int64
 	closing       sync.Once

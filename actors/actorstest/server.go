@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/endpoint/upload"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/minio/crc64nvme"
 
-	"godwit/endpoint/upload"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )

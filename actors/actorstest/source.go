@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"godwit/endpoint"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend"
+	"godwit/storage/backend/webtest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -46,22 +46,22 @@ type Answer struct {
 type Source struct {
 	// Script decides about each request, nil answers all alike. Index counts
 	// requests from 1. It must not be changed once the first has been made.
-	Script func(index int, req endpoint.Request) Answer
+	Script func(index int, req backend.Request) Answer
 
 	mu           sync.Mutex
-	content      endpointtest.Content
-	requests     []endpoint.Request
+	content      webtest.Content
+	requests     []backend.Request
 	active, most int
 	served       int64
 }
 
 // NewSource returns a source of size bytes.
 func NewSource(size int64) *Source {
-	return &Source{content: endpointtest.Content{Seed: 1, Generation: 1, Size: size}}
+	return &Source{content: webtest.Content{Seed: 1, Generation: 1, Size: size}}
 }
 
 // Content is what the source serves at present.
-func (s *Source) Content() endpointtest.Content {
+func (s *Source) Content() webtest.Content {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.content
@@ -75,10 +75,10 @@ func (s *Source) Change() {
 }
 
 // Requests are all requests so far, in order.
-func (s *Source) Requests() []endpoint.Request {
+func (s *Source) Requests() []backend.Request {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]endpoint.Request(nil), s.requests...)
+	return append([]backend.Request(nil), s.requests...)
 }
 
 // Active is the number of open bodies, Most the highest it ever was.
@@ -96,7 +96,7 @@ func (s *Source) Served() int64 {
 }
 
 // Open answers a request as the script says.
-func (s *Source) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s *Source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	answer := s.count(req)
 	if answer.Panic != "" {
 		panic(answer.Panic)
@@ -115,7 +115,7 @@ func (s *Source) Open(ctx context.Context, req endpoint.Request) (*endpoint.Resp
 	return s.respond(ctx, req, answer, content, tag), nil
 }
 
-func (s *Source) count(req endpoint.Request) Answer {
+func (s *Source) count(req backend.Request) Answer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.requests = append(s.requests, req)
@@ -125,7 +125,7 @@ func (s *Source) count(req endpoint.Request) Answer {
 	return s.Script(len(s.requests), req)
 }
 
-func (s *Source) respond(ctx context.Context, req endpoint.Request, a Answer, c endpointtest.Content, tag string) *endpoint.Response {
+func (s *Source) respond(ctx context.Context, req backend.Request, a Answer, c webtest.Content, tag string) *backend.Response {
 	offset := req.Offset
 	if a.Whole {
 		offset = 0
@@ -137,7 +137,7 @@ func (s *Source) respond(ctx context.Context, req endpoint.Request, a Answer, c 
 	if a.Length > 0 {
 		length = min(length, a.Length)
 	}
-	resp := &endpoint.Response{
+	resp := &backend.Response{
 		Shown:     remote.Response{ActualURL: locator.RedactURL(req.URL), StatusCode: 206},
 		Validator: content.Validator{ETag: tag}, Size: c.Size, Offset: offset, Length: length, Ranges: !a.NoRanges,
 		Body: &body{ctx: ctx, source: s, answer: a, content: c, at: offset, end: offset + length},

@@ -3,9 +3,9 @@ package fetch
 import (
 	"time"
 
-	"godwit/endpoint"
 	"godwit/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/remote"
 )
 
@@ -40,14 +40,14 @@ func (s *session) partAt(offset int64) (n int, ok bool) {
 // start starts a worker on a run of parts. If connections that are added later may take some of
 // them, the first request asks only for the others, so that no answer is cut. A source that takes
 // long to answer is asked for all at once.
-func (s *session) start(id, first, last int, resp *endpoint.Response) {
+func (s *session) start(id, first, last int, resp *backend.Response) {
 	if s.share > 0 && last-first+1 >= 2*s.share && s.run.latency.Load() < int64(longLatency) {
 		last = first + s.share - 1
 	}
 	s.startWorker(id, s.assign(first, last), resp)
 }
 
-func (s *session) startWorker(id int, work assignment, resp *endpoint.Response) {
+func (s *session) startWorker(id int, work assignment, resp *backend.Response) {
 	w := newWorker(s, id, work, resp)
 	s.workers[id] = w
 	s.lastWorker = max(s.lastWorker, id)

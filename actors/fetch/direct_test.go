@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/fetch"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -19,7 +19,7 @@ import (
 func hidden(parts int) *rig {
 	r := newRig(parts, true)
 	r.cfg.Readers, r.cfg.ID, r.cfg.Serving = &fetch.Readers{}, "a", func() {}
-	r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: rate} }
+	r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: rate} }
 	return r
 }
 
@@ -103,7 +103,7 @@ func TestReadDirectFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(800)
 		r.cfg.Connections = 1
-		r.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+		r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			a := actorstest.Answer{Delay: latency, Rate: rate}
 			switch n {
 			case 2:

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 )
 
@@ -39,7 +39,7 @@ type distant struct {
 	lost int64
 }
 
-func (d *distant) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (d *distant) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	window, wait := d.connect()
 	<-time.After(wait)
 	resp, err := d.Source.Open(ctx, req)
@@ -114,7 +114,7 @@ func TestDistantSource(t *testing.T) {
 				d := &distant{Source: r.source, roundTrip: 40 * time.Millisecond, rate: test.rate}
 				r.cfg.Source = d
 				began := time.Now()
-				resp, err := r.run.Open(r.run.Context(), d, endpoint.Request{Length: content.UnknownSize})
+				resp, err := r.run.Open(r.run.Context(), d, backend.Request{Length: content.UnknownSize})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -153,10 +153,10 @@ func TestFirstConnections(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(256, false)
-				r.source.Script = func(int, endpoint.Request) actorstest.Answer {
+				r.source.Script = func(int, backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: test.delay, Rate: test.rate}
 				}
-				resp, err := r.run.Open(r.run.Context(), r.source, endpoint.Request{Length: content.UnknownSize})
+				resp, err := r.run.Open(r.run.Context(), r.source, backend.Request{Length: content.UnknownSize})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -180,10 +180,10 @@ func TestSlowAnswersAreFew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRigSize(64<<20, false)
 		r.cfg.Gen.Plan.PartSize = 512 << 10
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer {
+		r.source.Script = func(int, backend.Request) actorstest.Answer {
 			return actorstest.Answer{Delay: 300 * time.Millisecond, Rate: 50e6}
 		}
-		resp, err := r.run.Open(r.run.Context(), r.source, endpoint.Request{Length: content.UnknownSize})
+		resp, err := r.run.Open(r.run.Context(), r.source, backend.Request{Length: content.UnknownSize})
 		if err != nil {
 			t.Fatal(err)
 		}

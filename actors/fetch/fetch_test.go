@@ -14,9 +14,9 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/fetch"
-	"godwit/endpoint"
 	"godwit/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -61,8 +61,8 @@ func newRigSize(size int64, buffered bool) *rig {
 			Number: 1, Validator: content.Validator{ETag: `"1"`}, Resumable: true, Token: "t", Upload: transfer.UploadRef(up),
 			Plan: parts.Plan{Size: size, PartSize: partSize},
 		},
-		Request: func(offset, length int64) endpoint.Request {
-			return endpoint.Request{URL: "https://origin.example/o", Offset: offset, Length: length}
+		Request: func(offset, length int64) backend.Request {
+			return backend.Request{URL: "https://origin.example/o", Offset: offset, Length: length}
 		},
 		Source: r.source, Report: r.report, Received: func(int64) {}, Refetched: func(string, int64) {},
 		StoreFailed: func(err error) transfer.Event {
@@ -142,7 +142,7 @@ func (r *rig) stored() error {
 
 // draw makes a source of any shape: whatever it does, it serves something now
 // and then.
-func draw(t *rapid.T) func(int, endpoint.Request) actorstest.Answer {
+func draw(t *rapid.T) func(int, backend.Request) actorstest.Answer {
 	answers := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) actorstest.Answer {
 		a := actorstest.Answer{Delay: time.Duration(rapid.IntRange(0, 200).Draw(t, "delay")) * time.Millisecond}
 		switch rapid.IntRange(0, 6).Draw(t, "shape") {
@@ -161,7 +161,7 @@ func draw(t *rapid.T) func(int, endpoint.Request) actorstest.Answer {
 		}
 		return a
 	}), 1, 20).Draw(t, "answers")
-	return func(n int, _ endpoint.Request) actorstest.Answer {
+	return func(n int, _ backend.Request) actorstest.Answer {
 		if n%3 == 0 {
 			return actorstest.Answer{}
 		}
@@ -231,7 +231,7 @@ func TestShareBoundsConnections(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(256, false)
-				r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
+				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
 				r.cfg.Connections = test.connections
 				r.run.Share(test.share, nil)
 				r.fetch()
@@ -250,7 +250,7 @@ func TestShareBoundsConnections(t *testing.T) {
 func TestShareFalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(512, false)
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
+		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 * partSize} }
 		r.run.Share(6, nil)
 		go r.fetch()
 		<-time.After(4 * time.Second)
@@ -272,7 +272,7 @@ func TestShareFalls(t *testing.T) {
 func TestShareFallsWithinAPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(64, false)
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 16} }
+		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize / 16} }
 		r.cfg.Refetched = func(_ string, n int64) { t.Errorf("%d bytes have to be fetched again", n) }
 		r.run.Share(4, nil)
 		go r.fetch()
@@ -346,7 +346,7 @@ func TestPanicsReachTheOwner(t *testing.T) {
 						return storagetest.Fault{}
 					}}
 					r.store = hooked.Objects(r.objects)
-					r.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+					r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 						switch {
 						case n == 3 && f.body:
 							return actorstest.Answer{PanicBody: "a bug"}
@@ -377,7 +377,7 @@ func TestStop(t *testing.T) {
 		t.Run(after.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(256, true)
-				r.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+				r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 					return actorstest.Answer{Delay: 50 * time.Millisecond, Rate: 2 * partSize, Cut: 3 * partSize, Stall: time.Hour}
 				}
 				ended := make(chan struct{})
@@ -414,7 +414,7 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 				r := newRigSize(10<<20, false)
 				r.cfg.Gen.Plan.PartSize = 2 << 20
 				r.cfg.Connections = connections
-				r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: rate} }
+				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: rate} }
 				for !r.cfg.Gen.Ledger.Complete(r.cfg.Gen.Plan) {
 					go r.fetch()
 					<-time.After(3333 * time.Millisecond)
@@ -453,7 +453,7 @@ func TestSlowPartsMakeShortJournals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRigSize(4<<20, false)
 		r.cfg.Gen.Plan.PartSize = 4 << 20
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 32 << 10} }
+		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 32 << 10} }
 		r.fetch()
 		if stored := len(r.take()); stored < 10 || stored > 51 {
 			t.Errorf("a part was stored %d times", stored)
@@ -467,7 +467,7 @@ func TestFinishStoresWhatThereIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRigSize(10<<20, false)
 		r.cfg.Gen.Plan.PartSize = 2 << 20
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Rate: 64 << 10} }
+		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 64 << 10} }
 		go r.fetch()
 		<-time.After(1700 * time.Millisecond)
 		began := time.Now()
@@ -520,7 +520,7 @@ func TestKeptAnswer(t *testing.T) {
 					}
 					r.cfg.Gen.Ledger.Add(parts.Part(part))
 				}
-				resp, err := r.source.Open(r.run.Context(), endpoint.Request{Offset: test.offset, Length: content.UnknownSize})
+				resp, err := r.source.Open(r.run.Context(), backend.Request{Offset: test.offset, Length: content.UnknownSize})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -545,7 +545,7 @@ func TestKeptAnswer(t *testing.T) {
 // TestKeepAfterStop closes an answer that comes too late.
 func TestKeepAfterStop(t *testing.T) {
 	r := newRig(1, false)
-	resp, err := r.source.Open(t.Context(), endpoint.Request{Length: content.UnknownSize})
+	resp, err := r.source.Open(t.Context(), backend.Request{Length: content.UnknownSize})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -567,8 +567,8 @@ func TestUnknownLength(t *testing.T) {
 				r := newRigSize(size, false)
 				r.cfg.Gen.Plan = parts.Plan{Size: content.UnknownSize, PartSize: partSize, Growing: true}
 				r.cfg.Gen.Resumable = false
-				r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{NoSize: true, NoRanges: true} }
-				resp, err := r.source.Open(r.run.Context(), endpoint.Request{Length: content.UnknownSize})
+				r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{NoSize: true, NoRanges: true} }
+				resp, err := r.source.Open(r.run.Context(), backend.Request{Length: content.UnknownSize})
 				if err != nil {
 					t.Fatal(err)
 				}

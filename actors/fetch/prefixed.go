@@ -6,8 +6,8 @@ import (
 	"errors"
 	"io"
 
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -26,12 +26,12 @@ type Prefixed struct {
 	// size is how many bytes are read from the store; answer is the source's response for the
 	// whole content.
 	size   int64
-	answer endpoint.Response
+	answer backend.Response
 }
 
 // Confirm compares the end of the stored bytes with the source, if there are any after the offset
 // of the request. It must be called before the first Open.
-func (p *Prefixed) Confirm(ctx context.Context, req endpoint.Request) (bool, error) {
+func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, error) {
 	info, err := p.Store.Stat(ctx, p.Name)
 	if err != nil || info.Size <= req.Offset {
 		return err == nil || storage.KindOf(err) == storage.ErrNotFound, nil
@@ -68,7 +68,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req endpoint.Request) (bool, err
 }
 
 // Open implements [Opener]. A response from the store ends with the stored bytes.
-func (p *Prefixed) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if req.Offset >= p.size {
 		return p.Opener.Open(ctx, req)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"godwit/actors/actorstest"
 	"godwit/actors/fetch"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 )
 
 // latency and rate are those of a far origin: each connection brings a part in a quarter
@@ -28,7 +28,7 @@ const (
 func readable(parts int) *rig {
 	r := newRig(parts, false)
 	r.cfg.Readers, r.cfg.ID, r.cfg.Serving = &fetch.Readers{}, "a", func() {}
-	r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: rate} }
+	r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: latency, Rate: rate} }
 	return r
 }
 
@@ -171,7 +171,7 @@ func TestReaderOfNothing(t *testing.T) {
 		if _, gen := r.cfg.Readers.Await(t.Context(), "a", fetch.ReadRequest{Reader: "r"}); gen != nil {
 			t.Error("somebody fetches")
 		}
-		r.source.Script = func(int, endpoint.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Hour} }
+		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: time.Hour} }
 		go r.fetch()
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"godwit/actors/bottleneck"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 )
 
 // Run is the running work of a transfer between two halts. Its context ends with Stop; Wait
@@ -19,7 +19,7 @@ type Run struct {
 
 	mu      sync.Mutex // guards what follows, up to the next blank line
 	stopped bool
-	kept    *endpoint.Response
+	kept    *backend.Response
 	// working counts running work; idle is closed when there is none. Work may start during Wait,
 	// which a sync.WaitGroup does not allow.
 	working int
@@ -94,7 +94,7 @@ func (r *Run) end() {
 
 // Keep stores an open response for the session that follows. It closes the response and returns
 // false if the run was stopped.
-func (r *Run) Keep(resp *endpoint.Response) bool {
+func (r *Run) Keep(resp *backend.Response) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.stopped {
@@ -119,7 +119,7 @@ func (r *Run) ContentType() string {
 }
 
 // take returns the kept response and removes it.
-func (r *Run) take() *endpoint.Response {
+func (r *Run) take() *backend.Response {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	resp := r.kept

@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"godwit/actors/bottleneck"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 )
 
 // AwaitSource adds n to the number of connections that wait for their source.
 func (r *Run) AwaitSource(n int32) { r.atSource.Add(n) }
 
 // Open opens a source.
-func (r *Run) Open(ctx context.Context, source Opener, req endpoint.Request) (*endpoint.Response, error) {
+func (r *Run) Open(ctx context.Context, source Opener, req backend.Request) (*backend.Response, error) {
 	r.AwaitSource(1)
 	defer r.AwaitSource(-1)
 	asked := time.Now()

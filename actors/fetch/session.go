@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/endpoint"
 	"godwit/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -36,7 +36,7 @@ const (
 
 // Opener opens sources.
 type Opener interface {
-	Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error)
+	Open(ctx context.Context, req backend.Request) (*backend.Response, error)
 }
 
 // Config is the configuration of a session.
@@ -44,7 +44,7 @@ type Config struct {
 	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
 	Gen transfer.Generation
 	// Request returns the request for length bytes from offset on. The session adds the validator.
-	Request func(offset, length int64) endpoint.Request
+	Request func(offset, length int64) backend.Request
 	Source  Opener
 	Store   storage.ObjectStore
 	// Connections is the limit for connections, 0 for automatic.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"io"
 
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -42,7 +42,7 @@ func (s *session) setFirstBytes(start []byte) {
 
 // checkStart checks the first bytes of a response, and refuses the start of the content where a
 // later range was requested.
-func (s *session) checkStart(resp *endpoint.Response) *errcode.Error {
+func (s *session) checkStart(resp *backend.Response) *errcode.Error {
 	if resp == nil || resp.Exact || !s.Gen.Resumable {
 		return nil
 	}

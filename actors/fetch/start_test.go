@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"godwit/actors/actorstest"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -17,7 +17,7 @@ import (
 func TestChangeBeforeTheFirstPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(8, true)
-		r.source.Script = func(n int, _ endpoint.Request) actorstest.Answer {
+		r.source.Script = func(n int, _ backend.Request) actorstest.Answer {
 			answer := actorstest.Answer{Rate: partSize / 4}
 			if n == 1 {
 				answer.Cut = partSize / 4

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/endpoint"
 	"godwit/panics"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
@@ -37,7 +37,7 @@ type worker struct {
 	id int
 	assignment
 	next chan assignment
-	resp *endpoint.Response
+	resp *backend.Response
 	// left is how many bytes of the open response are missing, gained how many have arrived.
 	left, gained int64
 	// unstored is how many bytes have arrived since stepBegan and are not stored.
@@ -57,7 +57,7 @@ type worker struct {
 	urgent chan struct{}
 }
 
-func newWorker(s *session, id int, work assignment, resp *endpoint.Response) *worker {
+func newWorker(s *session, id int, work assignment, resp *backend.Response) *worker {
 	w := &worker{session: s, id: id, assignment: work, next: make(chan assignment, 1), urgent: make(chan struct{}, 1), answered: resp != nil, partBegan: time.Now()}
 	w.use(resp)
 	from, _ := s.Gen.Plan.Part(work.part)
@@ -66,7 +66,7 @@ func newWorker(s *session, id int, work assignment, resp *endpoint.Response) *wo
 	return w
 }
 
-func (w *worker) use(resp *endpoint.Response) {
+func (w *worker) use(resp *backend.Response) {
 	w.resp, w.left, w.gained = resp, 0, 0
 	if resp != nil {
 		w.left = resp.Length
@@ -249,7 +249,7 @@ func (w *worker) open(offset int64) *errcode.Error {
 }
 
 // openAt requests length bytes from offset on, of the content that the session fetches.
-func (s *session) openAt(ctx context.Context, offset, length int64) (*endpoint.Response, *errcode.Error) {
+func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Response, *errcode.Error) {
 	req := s.Request(offset, length)
 	req.Size, req.Validator = s.Gen.Plan.Size, s.Gen.Validator
 	resp, err := s.run.Open(ctx, s.Source, req)
@@ -269,7 +269,7 @@ func (s *session) openAt(ctx context.Context, offset, length int64) (*endpoint.R
 
 // fullAnswerError returns the error for a response with the whole content where a range was
 // requested.
-func (s *session) fullAnswerError(resp *endpoint.Response) *errcode.Error {
+func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
 	change := s.Gen.Validator.Change(resp.Validator)
 	switch {
 	case remote.IsPage(resp.ContentType) && !s.page:

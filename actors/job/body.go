@@ -7,7 +7,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/send"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -27,7 +27,7 @@ func (t *job) storedBody() storedBody {
 }
 
 // sendWith adds the body to a request.
-func (b storedBody) sendWith(ctx context.Context, req *endpoint.Request) {
+func (b storedBody) sendWith(ctx context.Context, req *backend.Request) {
 	if b.Pinned == nil {
 		return
 	}

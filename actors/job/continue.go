@@ -7,7 +7,7 @@ import (
 	"godwit/actors/fetch"
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -36,7 +36,7 @@ func (t *job) firstBytes() firstBytes {
 
 // confirm checks whether the source has the same first bytes. It returns an event if the request
 // must not be made.
-func (f firstBytes) confirm(ctx context.Context, req *endpoint.Request) transfer.Event {
+func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.Event {
 	if f.Prefixed == nil {
 		return nil
 	}

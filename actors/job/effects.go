@@ -13,8 +13,8 @@ import (
 	"godwit/actors/fetch"
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/locator"
@@ -217,8 +217,8 @@ func (t *job) checkSource(ctx actor.Context) {
 
 // RequestFor returns a request for length bytes from offset on. The endpoint decides which of the
 // user's headers are sent.
-func RequestFor(s *transfer.State, url string, offset, length int64) endpoint.Request {
-	return endpoint.Request{
+func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
+	return backend.Request{
 		URL: url, Method: s.Spec.Method, Headers: s.Spec.Headers, Home: s.Spec.Source, Network: s.Spec.Network, Body: s.Spec.Body,
 		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "",
 	}
@@ -347,7 +347,7 @@ func (t *job) fetch(ctx actor.Context) {
 	gen.Ledger = state.Gen.Ledger.Clone()
 	cfg := fetch.Config{
 		Gen: gen,
-		Request: func(offset, length int64) endpoint.Request {
+		Request: func(offset, length int64) backend.Request {
 			part := req
 			part.Offset, part.Length = offset, length
 			return part

@@ -23,9 +23,9 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/scope"
-	"godwit/endpoint"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -143,7 +143,7 @@ func TestLogTellsWhatBecameOfATransfer(t *testing.T) {
 func TestMeterHearsOfHostsThatThrottle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, m := actorstest.NewSource(2*partSize), &meter{}
-		source.Script = func(request int, _ endpoint.Request) actorstest.Answer {
+		source.Script = func(request int, _ backend.Request) actorstest.Answer {
 			if request == 1 {
 				return actorstest.Answer{Err: &errcode.Error{Code: errcode.StatusRetry, Status: 429, RetryAfter: 10 * time.Second}}
 			}

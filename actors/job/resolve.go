@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/tracing"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"

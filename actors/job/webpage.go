@@ -10,8 +10,8 @@ import (
 	"godwit/actors/fetch"
 	"godwit/actors/places"
 	"godwit/actors/record"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 	"godwit/transfer/webpage"
@@ -33,7 +33,7 @@ func (t *job) pageCheck(url string) *pageCheck {
 
 // judge adds the verdict on a response to the event that reports it. It returns another event if
 // the verdict is not possible. The body still delivers all its bytes afterwards.
-func (p *pageCheck) judge(ctx context.Context, resp *endpoint.Response, opened transfer.Opened) transfer.Event {
+func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	encoding := resp.Validator.Encoding
 	if resp.Offset != 0 || resp.Stored || encoding != "" && encoding != "gzip" || !webpage.Applies(&p.spec, resp.ContentType) {
 		return opened
@@ -112,7 +112,7 @@ func inflate(head []byte) []byte {
 
 // peek returns the first bytes of a body and puts them back. If they are plain, it reads only until
 // they are settled, so that a slow stream is not held up.
-func peek(resp *endpoint.Response, plain bool) ([]byte, error) {
+func peek(resp *backend.Response, plain bool) ([]byte, error) {
 	head := make([]byte, 0, webpage.HeadSize)
 	var err error
 	for err == nil && len(head) < cap(head) && (!plain || !webpage.Settled(head)) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"godwit/actors/send"
-	"godwit/endpoint/upload"
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )

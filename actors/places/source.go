@@ -14,8 +14,8 @@ import (
 
 	"godwit/actors/fetch"
 	"godwit/actors/record"
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -35,7 +35,7 @@ func (s Stores) Source(spec *request.Spec) fetch.Opener {
 type storedSource struct{ store storage.ObjectStore }
 
 // Open implements [fetch.Opener].
-func (s storedSource) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s storedSource) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if s.store == nil {
 		return nil, NoStoreFor(req.URL)
 	}
@@ -67,7 +67,7 @@ func storedChange() *errcode.Error {
 }
 
 // storedAnswer returns the response of a server for a stored object.
-func storedAnswer(req endpoint.Request, info storage.ObjectInfo) *endpoint.Response {
+func storedAnswer(req backend.Request, info storage.ObjectInfo) *backend.Response {
 	now := time.Now().UTC()
 	v := content.Validator{LastModified: info.ModTime.UTC().Format(http.TimeFormat), Date: now}
 	headers := []remote.Header{{Name: "Last-Modified", Value: v.LastModified}}
@@ -75,7 +75,7 @@ func storedAnswer(req endpoint.Request, info storage.ObjectInfo) *endpoint.Respo
 		v.ETag = `"` + info.ETag + `"`
 		headers = slices.Insert(headers, 0, remote.Header{Name: "Etag", Value: v.ETag})
 	}
-	found := &endpoint.Response{
+	found := &backend.Response{
 		Shown:     remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
 		ModTime: info.ModTime, ContentType: storedType(req, info),
@@ -87,7 +87,7 @@ func storedAnswer(req endpoint.Request, info storage.ObjectInfo) *endpoint.Respo
 }
 
 // storedType returns the media type from the user, from the store, or for the file name.
-func storedType(req endpoint.Request, info storage.ObjectInfo) string {
+func storedType(req backend.Request, info storage.ObjectInfo) string {
 	for _, h := range req.Headers {
 		if strings.EqualFold(h.Name, "Content-Type") {
 			return h.Value

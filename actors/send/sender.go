@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"godwit/actors/fetch"
-	"godwit/endpoint/upload"
 	"godwit/storage"
+	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"

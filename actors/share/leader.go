@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"godwit/endpoint"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -110,7 +110,7 @@ func (s *source) isUseful(l *transfer.State, store storage.ObjectStore) bool {
 }
 
 // hasSameContent reports whether a leader fetches the content that the origin has described.
-func hasSameContent(g *transfer.Generation, answer *endpoint.Response) bool {
+func hasSameContent(g *transfer.Generation, answer *backend.Response) bool {
 	return answer != nil && !g.Mixed && g.Plan.PartSize <= maxPart && g.Plan.Size == answer.Size &&
 		g.Validator.Strong() && g.Validator.Same(answer.Validator)
 }

@@ -8,7 +8,7 @@ import (
 
 	"godwit/actors/fetch"
 	"godwit/actors/places"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -66,7 +66,7 @@ type source struct {
 	leader, lastDropped string
 	dropped             map[string]bool
 	// answer is the origin's response, nil before there is one.
-	answer *endpoint.Response
+	answer *backend.Response
 	// copying is the last value that onCopying was called with.
 	copying bool
 	// failure is returned by the next request, because the copied bytes may be wrong.
@@ -105,7 +105,7 @@ func (s *source) Has(offset int64) bool {
 }
 
 // Open implements [fetch.Opener].
-func (s *source) Open(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if err := s.takeFailure(); err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (s *source) Open(ctx context.Context, req endpoint.Request) (*endpoint.Resp
 }
 
 // choose returns the leader, and requests it if it is not known.
-func (s *source) choose(ctx context.Context) (string, *endpoint.Response) {
+func (s *source) choose(ctx context.Context) (string, *backend.Response) {
 	s.chooseMu.Lock()
 	defer s.chooseMu.Unlock()
 	leader, last, answer := s.current()
@@ -146,7 +146,7 @@ func (s *source) choose(ctx context.Context) (string, *endpoint.Response) {
 	return leader, answer
 }
 
-func (s *source) current() (leader, last string, answer *endpoint.Response) {
+func (s *source) current() (leader, last string, answer *backend.Response) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.leader, s.lastDropped, s.answer
@@ -154,7 +154,7 @@ func (s *source) current() (leader, last string, answer *endpoint.Response) {
 
 // probeOrigin fetches the first bytes of the transfer from the origin. The following ones may be
 // copied if the content is certainly the same.
-func (s *source) probeOrigin(ctx context.Context, req endpoint.Request) (*endpoint.Response, error) {
+func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	some := req
 	if req.Length < 0 || req.Length > probeBytes {
 		some.Length = probeBytes

@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // Running is one life of a node, wherever it runs: a [Process] is one.
@@ -54,7 +54,7 @@ type Loopback struct{}
 
 // Addresses implements [Driver]: they are free now.
 func (Loopback) Addresses(int) (api, remote, gossip string, err error) {
-	return endpointtest.FreeAddress(), endpointtest.FreeAddress(), endpointtest.FreeAddress(), nil
+	return webtest.FreeAddress(), webtest.FreeAddress(), webtest.FreeAddress(), nil
 }
 
 // Args implements [Driver].

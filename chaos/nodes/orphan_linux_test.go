@@ -6,14 +6,14 @@ import (
 	"os"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // TestNodesEndWithTheHarness: whoever kills a harness is left with none of its
 // processes.
 func TestNodesEndWithTheHarness(t *testing.T) {
 	t.Parallel()
-	free := endpointtest.FreeAddress()
+	free := webtest.FreeAddress()
 	harness, err := Start(os.Args[0], nil, []string{helperEnv + "=start " + free})
 	if err != nil {
 		t.Fatal(err)

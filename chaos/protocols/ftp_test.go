@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"godwit/actors"
-	"godwit/endpoint/ftp"
+	"godwit/storage/backend/ftp"
 	"godwit/transfer/request"
 )
 

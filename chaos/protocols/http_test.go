@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"godwit/actors"
-	"godwit/endpoint"
-	"godwit/endpoint/network"
-	"godwit/endpoint/upload/protocol"
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload/protocol"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -48,7 +48,7 @@ var httpDown = subject{
 			}
 			serveRange(rw, r, s, version, tagged)
 		})
-		cfg.Source = endpoint.New(w.routes())
+		cfg.Source = backend.New(w.routes())
 		return func(s *scenario, spec *request.Spec) { spec.Source = url + "/" + s.name }
 	},
 }
@@ -163,7 +163,7 @@ var httpUp = subject{
 			}
 		})
 		routes := w.routes()
-		cfg.Source, cfg.Uploads = endpoint.New(routes), protocol.New(routes)
+		cfg.Source, cfg.Uploads = backend.New(routes), protocol.New(routes)
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
 			spec.Destination, spec.Outgoing.Protocol = url+"/"+s.name, remote.ProtocolPut

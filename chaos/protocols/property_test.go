@@ -20,8 +20,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/endpoint/egress"
-	"godwit/endpoint/network"
+	"godwit/internal/network"
+	"godwit/internal/network/egress"
 	"godwit/storage"
 	"godwit/storage/dir"
 	"godwit/storage/storagetest"

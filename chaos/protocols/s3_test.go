@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"godwit/actors"
-	"godwit/endpoint"
+	"godwit/storage/backend"
 	"godwit/storage/s3"
 	"godwit/storage/s3/s3test"
 	"godwit/transfer/request"
@@ -64,7 +64,7 @@ func useS3(w *world, cfg *actors.Config, url string) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	cfg.Objects["s3"], cfg.Source = objects, endpoint.New(w.routes())
+	cfg.Objects["s3"], cfg.Source = objects, backend.New(w.routes())
 }
 
 var s3Up = subject{

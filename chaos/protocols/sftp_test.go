@@ -15,7 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/actors"
-	"godwit/endpoint/sftp"
+	"godwit/storage/backend/sftp"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // headerPatience bounds how long a request's header may take.
@@ -39,7 +39,7 @@ func newGate(host string, serve http.HandlerFunc) (*gate, error) {
 		how: Open, conns: map[*conn]bool{}, incoming: make(chan net.Conn), closed: make(chan struct{}),
 		server: &http.Server{Handler: serve, ReadHeaderTimeout: headerPatience, ErrorLog: log.New(io.Discard, "", 0)},
 	}
-	g.addr = net.JoinHostPort(host, strconv.Itoa(endpointtest.FreePorts(1)))
+	g.addr = net.JoinHostPort(host, strconv.Itoa(webtest.FreePorts(1)))
 	var err error
 	if g.listener, err = net.Listen("tcp", g.addr); err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"godwit/chaos/history"
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // Fault is what an origin does to an answer.
@@ -62,7 +62,7 @@ type Origin struct {
 
 // served is a content and what became of it.
 type served struct {
-	endpointtest.Content
+	webtest.Content
 	whole bool
 	spent map[Fault]bool
 }
@@ -85,7 +85,7 @@ func StartOrigin(host string, rate int64, rec *history.Recorder) (*Origin, error
 func (o *Origin) URL(id string) string { return "http://" + o.addr + "/" + id }
 
 // Add serves a content under an id.
-func (o *Origin) Add(id string, c endpointtest.Content, whole bool) {
+func (o *Origin) Add(id string, c webtest.Content, whole bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.contents[id] = &served{Content: c, whole: whole, spent: map[Fault]bool{}}
@@ -217,7 +217,7 @@ func rangeOf(s string, size int64) (first, last int64, ok bool) {
 }
 
 // stream sends bytes at the origin's rate, with the fault in the middle.
-func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c endpointtest.Content, first, last int64, e *history.Serve) {
+func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Content, first, last int64, e *history.Serve) {
 	buf := make([]byte, max(min(o.rate/20, 256<<10), 1))
 	middle := first + (last-first)/2
 	next := time.Now()

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"godwit/chaos/history"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	pb "godwit/protos/godwit/v1"
 )
 

@@ -18,8 +18,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"godwit/endpoint/ftp/ftptest"
-	"godwit/endpoint/sftp/sftptest"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
 )
 
 // serveHere runs a service in this process until the test ends, and returns its URL.

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"godwit/endpoint/endpointtest"
-	"godwit/endpoint/ftp/ftptest"
-	"godwit/endpoint/sftp/sftptest"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/webtest"
 )
 
 // The servers have names that only the proxy can resolve.
@@ -39,7 +39,7 @@ func TestFileServersThroughTheProxyOfTheEnvironment(t *testing.T) {
 		{"all_proxy", false, []string{"put", filepath.Join(served, "f"), sftpURL + "/sent", hostKey}, filepath.Join(served, "sent"), 1},
 	} {
 		t.Run(tc.variable, func(t *testing.T) {
-			proxy := endpointtest.NewProxy(t, tc.tls)
+			proxy := webtest.NewProxy(t, tc.tls)
 			for _, name := range []string{"all_proxy", "ftp_proxy", "sftp_proxy", "no_proxy"} {
 				t.Setenv(name, "")
 				t.Setenv(strings.ToUpper(name), "")

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 )
 
 // releasedAddr is where the server of the released states listens: their

@@ -20,9 +20,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/crypto/ssh"
 
-	"godwit/endpoint/endpointtest"
-	"godwit/endpoint/sftp/sftptest"
 	"godwit/node/config"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/webtest"
 	"godwit/storage/s3/s3test"
 )
 
@@ -80,7 +80,7 @@ func setUp(env *testscript.Env, size int64) error {
 	api, stop := scriptAPI(nodes)
 	env.Defer(stop)
 	env.Values[nodesKey{}] = nodes
-	origin, err := endpointtest.Start(endpointtest.Options{Seed: 1, Size: size})
+	origin, err := webtest.Start(webtest.Options{Seed: 1, Size: size})
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func stopServer(ts *testscript.TestScript, neg bool, args []string) {
 //	origin status N         answer N
 //	origin served SIZE      wait until so many bytes were served
 func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
-	origin := ts.Value(originKey{}).(*endpointtest.Origin)
+	origin := ts.Value(originKey{}).(*webtest.Origin)
 	size := func() int64 {
 		n, err := config.ParseByteSize(args[1])
 		ts.Check(err)
@@ -179,24 +179,24 @@ func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
 	case neg || len(args) == 0:
 		ts.Fatalf("usage: origin WORD [ARG...]")
 	case args[0] == "well":
-		origin.Set(func(b *endpointtest.Behavior) { *b = endpointtest.Behavior{} })
+		origin.Set(func(b *webtest.Behavior) { *b = webtest.Behavior{} })
 	case args[0] == "rate":
-		origin.Set(func(b *endpointtest.Behavior) { *b = endpointtest.Behavior{Rate: size()} })
+		origin.Set(func(b *webtest.Behavior) { *b = webtest.Behavior{Rate: size()} })
 	case args[0] == "stall":
-		origin.Set(func(b *endpointtest.Behavior) {
-			*b = endpointtest.Behavior{StallAt: size(), StallTimes: endpointtest.Always}
+		origin.Set(func(b *webtest.Behavior) {
+			*b = webtest.Behavior{StallAt: size(), StallTimes: webtest.Always}
 		})
 	case args[0] == "hold":
-		origin.Set(func(b *endpointtest.Behavior) {
-			*b = endpointtest.Behavior{StallAt: size(), StallTimes: endpointtest.Always, StallUntil: ts.Value(heldKey{}).(chan struct{})}
+		origin.Set(func(b *webtest.Behavior) {
+			*b = webtest.Behavior{StallAt: size(), StallTimes: webtest.Always, StallUntil: ts.Value(heldKey{}).(chan struct{})}
 		})
 	case args[0] == "release":
 		close(ts.Value(heldKey{}).(chan struct{}))
 	case args[0] == "reset":
 		origin.ResetLedger()
 	case args[0] == "status":
-		origin.Set(func(b *endpointtest.Behavior) {
-			*b = endpointtest.Behavior{Status: int(size()), StatusTimes: endpointtest.Always}
+		origin.Set(func(b *webtest.Behavior) {
+			*b = webtest.Behavior{Status: int(size()), StatusTimes: webtest.Always}
 		})
 	case args[0] == "served":
 		ctx, cancel := context.WithTimeout(context.Background(), scriptTimeout)
@@ -209,7 +209,7 @@ func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
 
 // sameContent compares files with the origin's content: same FILE...
 func sameContent(ts *testscript.TestScript, neg bool, files []string) {
-	want := ts.Value(originKey{}).(*endpointtest.Origin).SHA256()
+	want := ts.Value(originKey{}).(*webtest.Origin).SHA256()
 	for _, file := range files {
 		content, err := os.ReadFile(ts.MkAbs(file))
 		ts.Check(err)

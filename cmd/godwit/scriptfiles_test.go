@@ -9,7 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // freeAddresses sets variables to addresses of this machine that nobody listens
@@ -19,7 +19,7 @@ func freeAddresses(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: free VARIABLE...")
 	}
 	for _, variable := range args {
-		ts.Setenv(variable, endpointtest.FreeAddress())
+		ts.Setenv(variable, webtest.FreeAddress())
 	}
 }
 

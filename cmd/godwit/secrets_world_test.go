@@ -23,8 +23,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 	"golang.org/x/crypto/ssh"
 
-	"godwit/endpoint/ftp/ftptest"
-	"godwit/endpoint/sftp/sftptest"
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
 	"godwit/storage/s3/s3test"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"godwit/endpoint/endpointtest"
 	"godwit/node/config"
+	"godwit/storage/backend/webtest"
 )
 
 // A version of Kubernetes that the chart takes; helm asks no cluster.
@@ -24,7 +24,7 @@ const kubeVersion = "1.33.0"
 func helm(t *testing.T, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	if _, err := exec.LookPath("helm"); err != nil {
-		endpointtest.Missing(t, "helm is not installed: go install helm.sh/helm/v3/cmd/helm@latest")
+		webtest.Missing(t, "helm is not installed: go install helm.sh/helm/v3/cmd/helm@latest")
 	}
 	cmd := exec.CommandContext(t.Context(), "helm", args...)
 	home := t.TempDir()

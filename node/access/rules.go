@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"godwit/endpoint/egress"
+	"godwit/internal/network/egress"
 	"godwit/node/config"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"

@@ -3,7 +3,7 @@ package access
 import (
 	"testing"
 
-	"godwit/endpoint/egress"
+	"godwit/internal/network/egress"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"

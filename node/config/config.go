@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"godwit/cluster"
-	"godwit/endpoint/egress"
-	"godwit/endpoint/network"
+	"godwit/internal/network"
+	"godwit/internal/network/egress"
 	"godwit/node/command"
 	"godwit/node/secret"
 	"godwit/transfer/errcode"

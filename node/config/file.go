@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"godwit/textfile"
+	"godwit/internal/textfile"
 	"godwit/transfer/content"
 )
 

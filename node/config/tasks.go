@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"godwit/endpoint/egress"
+	"godwit/internal/network/egress"
+	"godwit/internal/textfile"
 	"godwit/node/command"
 	"godwit/node/secret"
-	"godwit/textfile"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"

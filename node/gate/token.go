@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"godwit/textfile"
+	"godwit/internal/textfile"
 )
 
 // minToken is the least length of a token in bytes: 16 random characters are

@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 func TestMain(m *testing.M) {
@@ -241,7 +241,7 @@ func TestCallerGivesUp(t *testing.T) {
 
 func TestNobodyThere(t *testing.T) {
 	a := start(t, "a", echo)
-	nobody := &node{addr: endpointtest.FreeAddress()}
+	nobody := &node{addr: webtest.FreeAddress()}
 	for range 100 {
 		refused(t, a, nobody, "connection refused")
 	}

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // processAddr, when set, makes the test binary a node at that address that lives
@@ -103,7 +103,7 @@ func (p *process) resume(t *testing.T) {
 
 func TestKilledAndStartedAgain(t *testing.T) {
 	a := start(t, "a", echo)
-	first := startProcess(t, endpointtest.FreeAddress(), "1")
+	first := startProcess(t, webtest.FreeAddress(), "1")
 	done := make(chan error)
 	go func() {
 		_, err := a.ask(t.Context(), &first.node, "wait", "")

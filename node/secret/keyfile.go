@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"godwit/internal/textfile"
 	"godwit/storage/disk"
-	"godwit/textfile"
 )
 
 // KeyFile is the name of the key that a node creates in its data dir.

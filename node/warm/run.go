@@ -17,9 +17,9 @@ import (
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/actors/retry"
-	"godwit/endpoint"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	"godwit/panics"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
@@ -382,7 +382,7 @@ func (r *run) recordResult(ctx context.Context, item *warm.Item, t *transfer.Sta
 	}
 	v := warm.Version{
 		Destination: t.Spec.Destination, Validator: t.Gen.Validator, Size: t.Done(), CRC64: t.CRC64, HasCRC64: t.HasCRC64,
-		Requested: endpoint.Identify(item.URL), Checksum: item.Checksum, Stored: t.Gen.Stored, Warning: t.Gen.Warning, Time: r.state.Started,
+		Requested: backend.Identify(item.URL), Checksum: item.Checksum, Stored: t.Gen.Stored, Warning: t.Gen.Warning, Time: r.state.Started,
 	}
 	if v.Warning != nil {
 		r.Logger.WarnContext(ctx, "a download of a warm set has a warning", slog.String("set", r.name),

@@ -7,7 +7,7 @@ import (
 
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 	"godwit/transfer/task"

@@ -14,7 +14,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
 	"godwit/actors/tracing"
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"godwit/cmd/godwit/terminal"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	"godwit/transfer/locator"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 )
 
 // UnknownCommand names the nearest commands.

@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )

@@ -3,7 +3,7 @@ package create
 import (
 	"testing"
 
-	"godwit/manifest"
+	"godwit/internal/manifest"
 )
 
 func TestEntryDestination(t *testing.T) {

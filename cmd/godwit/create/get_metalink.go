@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )

@@ -18,7 +18,7 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"

@@ -15,7 +15,7 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )

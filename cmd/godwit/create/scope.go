@@ -8,7 +8,7 @@ import (
 
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/submit"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"

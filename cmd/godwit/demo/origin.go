@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"godwit/endpoint/webhook"
+	"godwit/internal/webhook"
 )
 
 // servedFile is a file of the demo's server. Its content is a repeated random block; the length of

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/manifest"
+	"godwit/internal/manifest"
+	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/textfile"
 )
 
 // Cookies are those of a cookie file, nil for none.

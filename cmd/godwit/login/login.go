@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )

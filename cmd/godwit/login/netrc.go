@@ -11,8 +11,8 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
+	"godwit/internal/textfile"
 	"godwit/node/config"
-	"godwit/textfile"
 )
 
 // Netrc is the text of a file that names logins for hosts.

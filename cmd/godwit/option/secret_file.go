@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/textfile"
+	"godwit/internal/textfile"
 )
 
 // maxSecretFile is how much of a file with secrets is read, in bytes.

@@ -14,8 +14,8 @@ import (
 
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
+	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
-	"godwit/textfile"
 )
 
 // maxTemplate bounds a file with a transfer in bytes; the API takes no more.

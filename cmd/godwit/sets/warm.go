@@ -17,7 +17,7 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
-	"godwit/manifest"
+	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"

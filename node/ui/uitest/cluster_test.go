@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // newCluster starts two nodes that are one service, each with half of the shards.
@@ -37,7 +37,7 @@ func newCluster(t *testing.T) [2]*server {
 // was there is gone.
 func TestOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 2, Size: 16 << 20, Behavior: endpointtest.Behavior{Rate: 4 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 2, Size: 16 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	nodes := newCluster(t)
 	p := visit(t, nodes[0], "#/nodes")
 	p.until(`[...document.querySelectorAll('[data-label=shards]')].map((e) => Number(e.innerText)).every((n, i, all) => all.length === 2 && n > 0 && n < 1024)`)

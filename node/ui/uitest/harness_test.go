@@ -22,10 +22,10 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"godwit/client"
-	"godwit/endpoint/endpointtest"
 	"godwit/node"
 	"godwit/node/config"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // configEnv has this program serve as the node that a file describes.
@@ -82,7 +82,7 @@ func newServer(t *testing.T, name string, settings ...string) *server {
 	}
 	lines := append([]string{
 		"name: " + name, "data-dir: " + filepath.Join(dir, "data"), "egress-allow: [127.0.0.1/32]",
-		"api-addr: " + endpointtest.FreeAddress(), "remote-addr: 127.0.0.1:0", "gossip-addr: 127.0.0.1:0",
+		"api-addr: " + webtest.FreeAddress(), "remote-addr: 127.0.0.1:0", "gossip-addr: 127.0.0.1:0",
 	}, settings...)
 	if !strings.Contains(strings.Join(settings, " "), "file-root") {
 		lines = append(lines, "file-root: "+s.files)
@@ -173,7 +173,7 @@ func (b *shared) open(t *testing.T) context.Context {
 	t.Helper()
 	program, err := exec.LookPath("chromium")
 	if err != nil {
-		endpointtest.Missing(t, err)
+		webtest.Missing(t, err)
 	}
 	b.once.Do(func() {
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox)

@@ -16,8 +16,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // screens are the addresses of all screens, with a text that each shows.
@@ -28,7 +28,7 @@ var screens = map[string]string{
 // newFullServer has something of everything to show.
 func newFullServer(t *testing.T) *server {
 	t.Helper()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 4 << 20, Behavior: endpointtest.Behavior{Rate: 4 << 10}})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20, Behavior: webtest.Behavior{Rate: 4 << 10}})
 	origin.Handle("/missing", http.NotFoundHandler())
 	s := newServer(t, "n1")
 	if _, err := s.CreateGroup(t.Context(), &pb.Group{Name: "images", Limit: 2}); err != nil {

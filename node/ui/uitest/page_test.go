@@ -12,7 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 const testToken = "0123456789abcdef-token"
@@ -20,7 +20,7 @@ const testToken = "0123456789abcdef-token"
 // Somebody adds a download and sees it to its end.
 func TestAddAndWatchToTheEnd(t *testing.T) {
 	t.Parallel()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 8 << 20, Behavior: endpointtest.Behavior{Rate: 4 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 8 << 20, Behavior: webtest.Behavior{Rate: 4 << 20}})
 	s := newServer(t, "n1")
 	p := visit(t, s, "")
 	p.shows("main", "There are no transfers yet")
@@ -86,7 +86,7 @@ func TestWrongTokenThenTheRightOne(t *testing.T) {
 
 func TestFailureIsExplained(t *testing.T) {
 	t.Parallel()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 1, Behavior: endpointtest.Behavior{Status: 404, StatusTimes: endpointtest.Always}})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})
 	s := newServer(t, "n1")
 	s.download(t, "gone", origin.URL("/gone"), "gone")
 	p := visit(t, s, "#/transfers?status=FAILED")
@@ -94,7 +94,7 @@ func TestFailureIsExplained(t *testing.T) {
 	p.press("gone")
 	p.shows(".reasons", "retry it once the cause is gone")
 	p.shows(".timeline", "404 Not Found")
-	origin.Set(func(b *endpointtest.Behavior) { b.Status = 0 })
+	origin.Set(func(b *webtest.Behavior) { b.Status = 0 })
 	p.press("Retry gone")
 	p.shows(".badge", "Done")
 }
@@ -102,7 +102,7 @@ func TestFailureIsExplained(t *testing.T) {
 // A running transfer tells what limits it, as soon as that is known.
 func TestRunningIsExplained(t *testing.T) {
 	t.Parallel()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 64 << 20, Behavior: endpointtest.Behavior{Rate: 1 << 20}})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20, Behavior: webtest.Behavior{Rate: 1 << 20}})
 	s := newServer(t, "n1")
 	s.download(t, "slow", origin.URL("/slow"), "slow")
 	p := visit(t, s, "#/transfers/slow")

@@ -4,14 +4,14 @@ import (
 	"net/http"
 	"testing"
 
-	"godwit/endpoint/endpointtest"
 	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
 )
 
 // A delivery that failed is seen with its reason, and made again.
 func TestDeliverAgain(t *testing.T) {
 	t.Parallel()
-	origin := endpointtest.New(t, endpointtest.Options{Seed: 1, Size: 1})
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1})
 	calls := make(chan struct{}, 10)
 	origin.Handle("/hook", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if len(calls) == 0 {

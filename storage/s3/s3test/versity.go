@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/endpoint/endpointtest"
+	"godwit/storage/backend/webtest"
 )
 
 // AccessKey and SecretKey are the credentials of every server of this package.
@@ -99,7 +99,7 @@ func findVersity() (string, error) {
 
 // start runs the program on a free port.
 func (v *Versity) start(program string) error {
-	addr := endpointtest.FreeAddress()
+	addr := webtest.FreeAddress()
 	v.Endpoint = "http://" + addr
 	health := "/health-" + rand.Text()
 	v.cmd = exec.Command(program, "--port", addr, "--quiet", "--keep-alive", "--health", health, "posix", v.Dir)

@@ -1,0 +1,126 @@
+package manifest
+
+import (
+	"net/url"
+	"path"
+	"regexp"
+	"strings"
+	"sync"
+
+	"godwit/internal/textfile"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// ChecksumFile is the content of a file such as SHA256SUMS.
+type ChecksumFile struct {
+	// byName has the lines by the last segment of their paths, "" for lines without a path.
+	byName map[string][]checksumLine
+}
+
+type checksumLine struct {
+	sum  content.Checksum
+	path string
+}
+
+// taggedLine matches the lines of BSD systems and OpenSSL: SHA256 (NAME) = HEX.
+var taggedLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`) })
+
+// ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems and of
+// OpenSSL, and Gentoo's DIGESTS files. Lines without a supported checksum, such as those of a
+// signature, are skipped.
+func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
+	text, err := textfile.Decode(saved)
+	if err != nil {
+		return ChecksumFile{}, err
+	}
+	file, section := ChecksumFile{byName: map[string][]checksumLine{}}, ""
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimFunc(line, isBlank)
+		if strings.HasPrefix(line, "#") {
+			if strings.HasSuffix(line, " HASH") { // BLAKE2B and SHA512 have the same length
+				section, _ = cutAlgorithm(splitWords(line))
+			}
+			continue
+		}
+		line, escaped := strings.CutPrefix(line, `\`)
+		algorithm, digits, name := section, line, ""
+		if parts := taggedLine().FindStringSubmatch(line); parts != nil {
+			if algorithm, _ = cutAlgorithm(splitWords(parts[1])); algorithm == "" {
+				continue
+			}
+			digits, name = parts[3], parts[2]
+		} else if i := strings.IndexFunc(line, isBlank); i >= 0 {
+			digits, name = line[:i], strings.TrimPrefix(strings.TrimFunc(line[i:], isBlank), "*")
+		} else if base64Algorithm(line) != "" {
+			continue // the last line of a signature
+		}
+		if escaped {
+			name = strings.NewReplacer(`\\`, `\`, `\n`, "\n").Replace(name)
+		}
+		if sum, err := readDigest(algorithm, digits); err == nil {
+			file.add(sum, strings.ReplaceAll(name, `\`, "/"))
+		}
+	}
+	return file, nil
+}
+
+func (f ChecksumFile) add(sum content.Checksum, name string) {
+	key := ""
+	if name != "" && name != "-" { // "-" is standard input
+		name = path.Clean(name)
+		key = path.Base(name)
+	}
+	f.byName[key] = append(f.byName[key], checksumLine{sum, name})
+}
+
+// Find returns the checksums of a download by the path of its URL or else of its destination, nil if
+// there are none. Of several paths with the same name, the one with the most folders in common
+// counts. If no line has a name, all lines apply. It fails with checksum.invalid if the lines that
+// match best contradict each other.
+func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errcode.Error) {
+	folder := ""
+	if u, err := url.Parse(source); err == nil {
+		folder = path.Dir(u.Path)
+	}
+	for _, wanted := range []string{path.Join(folder, locator.RemoteName(source)), destination} {
+		if lines := f.byName[path.Base(wanted)]; len(lines) > 0 {
+			return bestMatch(lines, wanted)
+		}
+	}
+	if len(f.byName) == 1 {
+		return bestMatch(f.byName[""], destination)
+	}
+	return nil, nil
+}
+
+func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode.Error) {
+	var best []content.Checksum
+	most := -1
+	for _, line := range lines {
+		if score := matchPaths(line.path, wanted); score > most {
+			best, most = []content.Checksum{line.sum}, score
+		} else if score == most {
+			best = append(best, line.sum)
+		}
+	}
+	sums, conflict := content.Checksums{}.Add(best...)
+	if conflict != nil {
+		return nil, errcode.Errorf(errcode.Checksum, "the file of checksums has different ones for %q; give the right one with --checksum", path.Base(wanted))
+	}
+	return sums, nil
+}
+
+// matchPaths returns 2 for each segment at the end that two paths share, plus 1 if that is all of the
+// listed path.
+func matchPaths(listed, wanted string) (score int) {
+	a, b := strings.Split(strings.TrimPrefix(listed, "/"), "/"), strings.Split(wanted, "/")
+	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {
+		a, b, score = a[:len(a)-1], b[:len(b)-1], score+2
+	}
+	if len(a) == 0 {
+		score++
+	}
+	return score
+}

@@ -1,0 +1,158 @@
+// Package manifest reads lists of downloads: one URL a line, tables of spreadsheets and archives,
+// Metalink documents, JSON, and the XML of the Windows ContentPrefetcher.
+package manifest
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/internal/textfile"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Entry is one download of a list. Missing texts are "".
+type Entry struct {
+	// Line is where the entry begins, counted from 1; in a document, the number of the entry.
+	Line int
+	// URL and Mirrors have the same content.
+	URL     string
+	Mirrors []string
+	// Dest is the name or location of the result, Dir the folder that it is relative to.
+	Dest, Dir string
+	// Checksums are all digests that the list has for the content.
+	Checksums content.Checksums
+	Headers   []string
+	// Size is in bytes, 0 if it is not known.
+	Size int64
+}
+
+// List is the content of a list.
+type List struct {
+	Entries []Entry
+	// Warnings name the fields that are not used although the author may expect it, each field once.
+	// They contain no values.
+	Warnings []string
+	// Metalink reports whether the list is a Metalink document.
+	Metalink bool
+}
+
+// Options say how a list is read.
+type Options struct {
+	// Base is the URL that relative URLs are resolved against, "" for none.
+	Base string
+	// MaxBytes bounds a compressed list after decompression.
+	MaxBytes int64
+}
+
+// Parse reads a list in UTF-8 or UTF-16, which may be compressed with gzip. Documents are recognized
+// by their beginning; everything else is read line by line. A line has a URL and, after tabs, a
+// destination, checksums or mirrors; indented lines below it are options in the syntax of aria2.
+// Tables have a heading or quotes, and may then use commas or semicolons. Empty lines and lines that
+// begin with # are skipped.
+//
+// Errors name the line and the field, but no value except a checksum. An error in a checksum is an
+// [errcode.Error].
+func Parse(saved []byte, o Options) (List, error) {
+	text, err := decode(saved, o.MaxBytes)
+	if err != nil {
+		return List{}, err
+	}
+	b := &builder{names: map[string]fieldName{}}
+	if o.Base != "" {
+		if b.base, err = url.Parse(o.Base); err != nil || !isSource(o.Base) {
+			return List{}, errors.New("the base is not a URL")
+		}
+	}
+	switch {
+	case LooksLikeMetalink(text):
+		err = b.parseMetalink(text)
+	case looksLikePrefetchList(text):
+		err = b.parsePrefetchList(text)
+	case looksLikeJSON(text):
+		err = b.parseJSON(text)
+	default:
+		err = b.parseLines(string(text))
+	}
+	if err != nil {
+		return List{}, err
+	}
+	if b.unreadableSize {
+		for i := range b.Entries {
+			b.Entries[i].Size = 0
+		}
+	}
+	return b.List, nil
+}
+
+// decode returns the text of a saved list.
+func decode(saved []byte, maxBytes int64) ([]byte, error) {
+	if bytes.HasPrefix(saved, []byte("\x1f\x8b")) {
+		r, err := gzip.NewReader(bytes.NewReader(saved))
+		if err == nil {
+			saved, err = io.ReadAll(io.LimitReader(r, maxBytes+1))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the list cannot be decompressed: %w", err)
+		}
+		if int64(len(saved)) > maxBytes {
+			return nil, fmt.Errorf("the list has more than %d bytes after decompression", maxBytes)
+		}
+	}
+	return textfile.Decode(saved)
+}
+
+// builder collects the entries and warnings of a list.
+type builder struct {
+	List
+	base *url.URL
+	// names caches [parseName].
+	names map[string]fieldName
+	// unreadableSize: some size is not a number of bytes, so the others may have another unit too.
+	unreadableSize bool
+}
+
+// maxWarnings bounds the number of warnings of a list.
+const maxWarnings = 20
+
+func (b *builder) warn(format string, args ...any) {
+	if len(b.Warnings) > maxWarnings {
+		return
+	}
+	text := fmt.Sprintf(format, args...)
+	switch {
+	case slices.Contains(b.Warnings, text):
+	case len(b.Warnings) == maxWarnings:
+		b.Warnings = append(b.Warnings, "further fields are not used")
+	default:
+		b.Warnings = append(b.Warnings, text)
+	}
+}
+
+// locate prefixes an error with the line or entry that it concerns.
+func locate(err error, unit string, n int) error {
+	var coded *errcode.Error
+	if errors.As(err, &coded) {
+		return errcode.Errorf(coded.Code, "%s %d: %s", unit, n, coded.Message)
+	}
+	return fmt.Errorf("%s %d: %w", unit, n, err)
+}
+
+// isSource reports whether a text is a URL that any list may name.
+func isSource(s string) bool { return IsRemote(s) || locator.IsObject(s) }
+
+// IsRemote reports whether a text is a URL of a server from which files can be downloaded.
+func IsRemote(s string) bool { return IsWeb(s) || locator.OnFileServer(s) }
+
+// IsWeb reports whether a text is an http or https URL.
+func IsWeb(s string) bool {
+	scheme, _, found := strings.Cut(s, "://")
+	return found && (strings.EqualFold(scheme, "http") || strings.EqualFold(scheme, "https"))
+}

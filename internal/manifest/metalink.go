@@ -1,0 +1,130 @@
+package manifest
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"godwit/internal/textfile"
+	"godwit/transfer/locator"
+	"godwit/transfer/request"
+)
+
+// metalink is a Metalink document of version 4 (RFC 5854) or 3.
+type metalink struct {
+	Files  []metalinkFile `xml:"file"`
+	Files3 []metalinkFile `xml:"files>file"`
+}
+
+type metalinkFile struct {
+	Name    string         `xml:"name,attr"`
+	Size    int64          `xml:"size"`
+	Hashes  []metalinkHash `xml:"hash"`
+	Hashes3 []metalinkHash `xml:"verification>hash"`
+	URLs    []metalinkURL  `xml:"url"`
+	URLs3   []metalinkURL  `xml:"resources>url"`
+	// Pieces have hashes of parts of the file.
+	Pieces  []struct{} `xml:"pieces"`
+	Pieces3 []struct{} `xml:"verification>pieces"`
+}
+
+type metalinkHash struct {
+	Type  string `xml:"type,attr"`
+	Value string `xml:",chardata"`
+}
+
+type metalinkURL struct {
+	// Priority, of version 4, is best when it is 1. Preference, of version 3, is best when it is 100.
+	Priority   int `xml:"priority,attr"`
+	Preference int `xml:"preference,attr"`
+	// Type, of version 3, is "bittorrent" for the URL of a torrent file.
+	Type string `xml:"type,attr"`
+	URL  string `xml:",chardata"`
+}
+
+// lowestPriority is that of a URL which has none (RFC 5854, section 4.2.17).
+const lowestPriority = 999999
+
+// LooksLikeMetalink reports whether a file begins like a Metalink document.
+func LooksLikeMetalink(saved []byte) bool {
+	if text, err := textfile.Decode(saved); err == nil {
+		saved = text
+	}
+	head := saved[:min(len(saved), 4096)]
+	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("<")) && bytes.Contains(head, []byte("<metalink"))
+}
+
+func (b *builder) parseMetalink(text []byte) error {
+	var doc metalink
+	if err := unmarshalXML(text, &doc); err != nil {
+		return fmt.Errorf("the Metalink cannot be read: %w", err)
+	}
+	b.Metalink = true
+	for i, f := range slices.Concat(doc.Files, doc.Files3) {
+		urls := f.bestURLs()
+		if len(urls) == 0 {
+			return fmt.Errorf("the Metalink has no HTTP or FTP URL for %q", f.Name)
+		}
+		e := Entry{Line: i + 1, URL: urls[0], Mirrors: urls[1:], Size: max(0, f.Size), Dest: locator.SafePath(f.Name, urls[0])}
+		if err := b.addHashes(&e, &f); err != nil {
+			return locate(err, "file", i+1)
+		}
+		b.Entries = append(b.Entries, e)
+	}
+	if len(b.Entries) == 0 {
+		return errors.New("the Metalink names no file")
+	}
+	return nil
+}
+
+// bestURLs returns as many URLs as a download can have, the best first. FTP comes after HTTP, which
+// can use several connections and tells versions apart. SFTP is left out, because a document must
+// not direct the user's SSH keys.
+func (f *metalinkFile) bestURLs() []string {
+	all := slices.Concat(f.URLs, f.URLs3)
+	slices.SortStableFunc(all, func(a, b metalinkURL) int {
+		return cmp.Or(cmp.Compare(cmp.Or(a.Priority, lowestPriority), cmp.Or(b.Priority, lowestPriority)), cmp.Compare(b.Preference, a.Preference))
+	})
+	var web, ftp []string
+	for _, u := range all {
+		url := strings.TrimSpace(u.URL)
+		switch _, invalid := locator.NormalizeRemote(url, "url"); {
+		case u.Type == "bittorrent", invalid != nil && len(all) > 1:
+		case IsWeb(url):
+			web = append(web, url)
+		case IsRemote(url) && strings.EqualFold(url[:3], "ftp"):
+			ftp = append(ftp, url)
+		}
+	}
+	urls := slices.Concat(web, ftp)
+	return urls[:min(len(urls), 1+request.MaxMirrors)]
+}
+
+// addHashes adds the hashes of a file to its entry, and warns if it has only unusable ones.
+func (b *builder) addHashes(e *Entry, f *metalinkFile) error {
+	var unused []string
+	for _, h := range slices.Concat(f.Hashes, f.Hashes3) {
+		algorithm, _ := cutAlgorithm(splitWords(h.Type))
+		if !isSupported(algorithm) {
+			unused = append(unused, fmt.Sprintf("the hash of type %.40q", h.Type))
+			continue
+		}
+		digest := field{fieldName: fieldName{algorithm: algorithm}, label: h.Type, value: strings.TrimSpace(h.Value), member: true}
+		if err := b.addDigest(e, digest); err != nil {
+			return err
+		}
+	}
+	if len(e.Checksums) > 0 {
+		return nil
+	}
+	for _, name := range unused {
+		b.warn("%s is not checked: %v", name, errUnsupported)
+	}
+	if len(f.Pieces)+len(f.Pieces3) > 0 {
+		b.warn("the hashes of pieces are not checked, only a hash of the whole file")
+	}
+	return nil
+}

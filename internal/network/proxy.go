@@ -1,0 +1,112 @@
+package network
+
+import (
+	"cmp"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/net/http/httpproxy"
+
+	"godwit/internal/network/egress"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// CheckProxy refuses early a proxy at a literal address that the policy denies. Its
+// name is judged at every dial.
+func CheckProxy(p egress.Policy, raw string) error {
+	u, e := parseProxy(raw)
+	if e != nil {
+		return e
+	}
+	if u == nil {
+		return nil
+	}
+	addr, err := netip.ParseAddr(u.Hostname())
+	port, _ := strconv.ParseUint(proxyPort(u), 10, 16)
+	if err != nil {
+		return nil
+	}
+	return p.CheckAddr(netip.AddrPortFrom(addr, uint16(port)))
+}
+
+// proxyPort returns the port of a proxy, or the default of its scheme.
+func proxyPort(u *url.URL) string {
+	return cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443", "socks5": "1080"}[u.Scheme])
+}
+
+// proxySetting returns the proxy that is set for URLs of a scheme, "" for none.
+func proxySetting(n remote.Network, scheme string) string {
+	if n.Proxy != "" {
+		return n.Proxy
+	}
+	switch scheme {
+	case "http":
+		return n.HTTPProxy
+	case "https":
+		return n.HTTPSProxy
+	case "ftp", "ftps":
+		return n.FTPProxy
+	case "sftp":
+		return n.SFTPProxy
+	}
+	return ""
+}
+
+// proxyOf is the proxy for a URL, nil for none.
+func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
+	raw := proxySetting(n, u.Scheme)
+	if raw == "" {
+		return nil, nil
+	}
+	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
+	if u.Scheme != "http" {
+		u = &url.URL{Scheme: "https", Host: u.Host} // package httpproxy knows no other schemes
+	}
+	used, err := judge.ProxyFunc()(u)
+	// Whoever names a proxy for everything means this machine too, which is never
+	// reached through one of the environment.
+	if err != nil || used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname())) {
+		return nil, nil
+	}
+	return parseProxy(raw)
+}
+
+func isLocal(host string) bool {
+	a, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && a.Unmap().IsLoopback()
+}
+
+// excluded tells that a list names exactly this host, or all.
+func excluded(noProxy, host string) bool {
+	return slices.ContainsFunc(strings.Split(noProxy, ","), func(s string) bool {
+		s = strings.TrimSpace(s)
+		return s == "*" || strings.EqualFold(s, host)
+	})
+}
+
+// parseProxy reads the URL of a proxy, nil for "". Like all tools it takes host:port
+// for an http proxy.
+func parseProxy(raw string) (*url.URL, *errcode.Error) {
+	if raw == "" {
+		return nil, nil
+	}
+	if !strings.Contains(raw, "://") {
+		raw = "http://" + raw
+	}
+	u, err := url.Parse(raw)
+	if err != nil || u.Hostname() == "" {
+		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode what a URL cannot hold")
+	}
+	switch u.Scheme {
+	case "http", "https":
+	case "socks5", "socks5h", "socks":
+		u.Scheme = "socks5" // names are always resolved by the proxy
+	default:
+		return nil, badNetwork("a proxy is an http, https or socks5 URL")
+	}
+	return &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}, nil
+}

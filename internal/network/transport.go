@@ -1,0 +1,132 @@
+package network
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+
+	"godwit/internal/network/egress"
+	"godwit/internal/network/location"
+	"godwit/panics"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// Transport is what the clients of other protocols than HTTP share with [Client]:
+// policy, proxies, logins and time-outs.
+type Transport struct {
+	scheme string
+	config Config
+}
+
+// NewTransport makes the one for URLs of a scheme, whose own port the policy allows.
+func NewTransport(config Config, scheme string) *Transport {
+	config = config.withDefaults()
+	config.Policy = config.Policy.For(scheme)
+	return &Transport{scheme: scheme, config: config}
+}
+
+// Config is that of the Transport, with every field set.
+func (t *Transport) Config() Config { return t.config }
+
+// Dial connects to host:port, through the proxy of the request or of the configuration.
+func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) (net.Conn, error) {
+	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
+	if e != nil {
+		return nil, e
+	}
+	return t.dialRoute(ctx, r, address, t.config.Policy)
+}
+
+// DialBeside connects to another port of the server at host:port that control leads to,
+// at the very same address and through the same proxy.
+func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control net.Conn, address, port string) (net.Conn, error) {
+	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
+	if e != nil {
+		return nil, e
+	}
+	if r.proxy == "" {
+		address = control.RemoteAddr().String()
+	}
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	return t.dialRoute(ctx, r, net.JoinHostPort(host, port), t.config.Policy.AnyPort())
+}
+
+func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, policy egress.Policy) (net.Conn, error) {
+	if err := policy.Check(&url.URL{Scheme: t.scheme, Host: address}, r.proxy != ""); err != nil {
+		return nil, err
+	}
+	d := &dialer{config: t.config}
+	d.config.Policy = policy
+	proxy, e := newProxyDialer(d, r)
+	if e != nil {
+		return nil, e
+	}
+	if proxy == nil {
+		return d.dial(ctx, "tcp", address)
+	}
+	conn, err := proxy.tunnel(ctx, "tcp", address)
+	if err != nil && ctx.Err() == nil {
+		return nil, failure{err: err, host: address, proxy: proxy.url.Host}.classify()
+	}
+	return conn, err
+}
+
+// TLS is how connections to a host are secured.
+func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
+	config, e := tlsConfig(t.config.RootCAs, routeKey{
+		authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS,
+	})
+	if e != nil {
+		return nil, e
+	}
+	config.ServerName = host
+	return config, nil
+}
+
+// Login is who logs in at u: the login in the user's headers goes to the origin of home,
+// for which it was given, others get what the node knows of them.
+func (t *Transport) Login(home string, headers []remote.Header, u *url.URL) (name, password string, ok bool) {
+	own, e := url.Parse(home)
+	if e == nil && location.SameOrigin(own, u) {
+		if name, password, ok = remote.Login(headers); ok {
+			return name, password, ok
+		}
+	}
+	if t.config.Login == nil {
+		return "", "", false
+	}
+	return t.config.Login(u.Hostname())
+}
+
+// Stream is content that comes over a connection. Abort ends a read that is blocked; it
+// has no effect after Close.
+type Stream interface {
+	io.ReadCloser
+	Abort()
+}
+
+// Watch returns the body of an answer, which has length bytes and ends with ctx. It is
+// watched as those of HTTP are.
+func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
+	x := NewExchange(ctx, host, "")
+	x.Response = &http.Response{Body: s}
+	context.AfterFunc(x.Context, panics.Guard(ctx, s.Abort))
+	return x.Body(length, t.config)
+}
+
+// Describe makes an *errcode.Error of a failure to open something at a host.
+func Describe(ctx context.Context, err error, host string) *errcode.Error {
+	var e *errcode.Error
+	if !errors.As(err, &e) {
+		e = failure{err: err, cause: context.Cause(ctx), host: host}.classify()
+	}
+	return OpenError(e, &url.URL{Host: host})
+}

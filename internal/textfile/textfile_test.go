@@ -1,0 +1,75 @@
+package textfile_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"godwit/internal/textfile"
+)
+
+func TestDecode(t *testing.T) {
+	const want = "name: n1\n# größer\n"
+	for name, saved := range map[string]string{
+		"plain":            want,
+		"byte order mark":  "\ufeff" + want,
+		"Windows lines":    "name: n1\r\n# größer\r\n",
+		"old Mac lines":    "name: n1\r# größer\r",
+		"UTF-16LE":         "\xff\xfe" + wide(want, 0, 1),
+		"UTF-16BE":         "\xfe\xff" + wide(want, 1, 0),
+		"UTF-16LE no mark": wide(want, 0, 1),
+		"UTF-16BE no mark": wide(want, 1, 0),
+		"UTF-16LE Windows": "\xff\xfe" + wide("name: n1\r\n# größer\r\n", 0, 1),
+	} {
+		if got, err := textfile.Decode([]byte(saved)); err != nil || string(got) != want {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+	if got, err := textfile.Decode(nil); err != nil || len(got) != 0 {
+		t.Errorf("empty: %q, %v", got, err)
+	}
+}
+
+// wide encodes characters below U+0100 in two bytes, the low one at index low.
+func wide(text string, low, high int) string {
+	var out strings.Builder
+	for _, r := range text {
+		pair := [2]byte{}
+		pair[low], pair[high] = byte(r), 0
+		out.Write(pair[:])
+	}
+	return out.String()
+}
+
+func TestDecodeNamesTheLineOfAnotherEncoding(t *testing.T) {
+	_, err := textfile.Decode([]byte("name: n1\n# gr\xf6\xdfer\n"))
+	if err == nil || !strings.Contains(err.Error(), "line 2") || !strings.Contains(err.Error(), "UTF-8") {
+		t.Errorf("%v", err)
+	}
+}
+
+func TestLinesLeaveCommentsOut(t *testing.T) {
+	got, err := textfile.Lines([]byte("\ufeff# first\r\n\r\n  one two \r\n#three\r\nfour"))
+	if want := []string{"one two", "four"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v", got, err)
+	}
+	if _, err := textfile.Lines([]byte("one\n\xff\n")); err == nil {
+		t.Error("another encoding was taken")
+	}
+}
+
+func TestYAMLNamesTheLineAndNothingOfIt(t *testing.T) {
+	for text, want := range map[string]string{
+		"a: 1\nb: [sesame\n": "line ", "a:\n\tb: sesame\n": "not with tabs", "```yaml\na: sesame\n```": "line 1: found character", "a: *sesame": "not valid YAML", "a: 1\n---\nb: sesame": "more than one document",
+	} {
+		if _, err := textfile.YAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+	if doc, err := textfile.YAML([]byte("a:\u00a01\n")); err != nil || doc.Content[1].Value != "1" {
+		t.Errorf("no-break space: %v, %v", doc, err)
+	}
+	if doc, err := textfile.YAML([]byte("# nothing\n")); err != nil || doc != nil {
+		t.Errorf("%v, %v", doc, err)
+	}
+}

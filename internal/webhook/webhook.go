@@ -1,0 +1,219 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"godwit/internal/network"
+	"godwit/internal/network/answers"
+	"godwit/internal/network/location"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+const (
+	// maxAnswer is how much of a receiver's answer is read, in bytes, and
+	// deliveryTimeout for how long a delivery may take in all. A receiver that is
+	// down may ask for maxWait.
+	maxAnswer       = 64 << 10
+	deliveryTimeout = 30 * time.Second
+	maxMoves        = 5
+	maxWait         = 24 * time.Hour
+)
+
+// Client sends signed requests to receivers that others name, as Standard
+// Webhooks describes. It is safe for concurrent use and keeps no connections.
+//
+// It goes by the same policy, roots and proxy as other requests. Receivers are reached
+// over https; plain http only at addresses that the policy's allow contains,
+// which is checked where it is connected: a delivery says who transfers what.
+// Redirects lead to no other host: whoever answers with one could have our data
+// sent anywhere, with a signature that says it is for them.
+type Client struct {
+	secure, plain *network.Routes
+}
+
+// Delivery is one request.
+type Delivery struct {
+	// URL is canonical. Secret has the form whsec_…; without one nothing is
+	// signed.
+	URL, Secret string
+	// ID is the same for all deliveries of one message.
+	ID          string
+	ContentType string
+	Body        []byte
+	// Headers are sent besides ours.
+	Headers []remote.Header
+	// Timeout is how long all may take, 0 for 30 seconds.
+	Timeout time.Duration
+}
+
+// Answer is what a receiver said.
+type Answer struct {
+	// Status is 0 when there was no answer.
+	Status int
+	// Body is its beginning, at most 64 KiB, with the secrets of the delivery masked.
+	Body []byte
+	// RetryAfter is how long it asks to wait, at most 24 hours.
+	RetryAfter time.Duration
+}
+
+// New makes a Client. It fails as network.New does.
+func New(config network.Config) (*Client, error) {
+	config.OneRequest = true // one in minutes is not worth a connection that may have died
+	secure, err := network.New(config)
+	if err != nil {
+		return nil, err
+	}
+	config.Policy = config.Policy.OnlyNamed()
+	plain, err := network.New(config)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{secure: secure, plain: plain}, nil
+}
+
+// Deliver makes one POST request and reports the answer. It is made again where the
+// receiver says that it has moved within its host. Only 2xx is success: other
+// statuses are errors of code webhook.gone (410), webhook.redirect (3xx) and
+// webhook.status, which come with the answer. Once there is a status it counts,
+// whatever becomes of the answer's body. Errors are *errcode.Error; when ctx ended,
+// they wrap its error.
+func (w *Client) Deliver(ctx context.Context, d Delivery) (Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(d.Timeout, deliveryTimeout))
+	defer cancel()
+	for moves := 0; ; moves++ {
+		r, err := w.post(ctx, d)
+		r.Body = maskSecrets(r.Body, d)
+		switch {
+		case err == nil:
+			return r.Answer, nil
+		case r.moved == "" || moves == maxMoves:
+			return r.Answer, err
+		}
+		d.URL = r.moved
+	}
+}
+
+// reply is an answer and why its body was not read to the end, or nil.
+type reply struct {
+	Answer
+	cut error
+	// moved is where the same request is to be made, "" for nowhere.
+	moved string
+}
+
+func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
+	u, e := location.Parse(d.URL)
+	if e != nil {
+		e.Op = "deliver"
+		return reply{}, e
+	}
+	resp, x, err := w.send(ctx, u, d)
+	if err != nil {
+		return reply{}, undelivered(err, u)
+	}
+	// Closing would read on; canceling drops the connection.
+	defer func() { x.Cancel(nil); _ = resp.Body.Close() }()
+	r := reply{Answer: Answer{Status: resp.StatusCode}}
+	r.Body, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	switch {
+	case err != nil:
+		r.cut = x.Explain(err)
+	case len(r.Body) > maxAnswer:
+		r.Body, r.cut = r.Body[:maxAnswer], errLongAnswer
+	}
+	if r.Status/100 == 2 {
+		return r, nil
+	}
+	r.RetryAfter = answers.RetryAfter(resp.Header, time.Now(), maxWait)
+	e = refused(r.Answer, u)
+	target := resp.Header.Get("Location")
+	if to, err := location.Resolve(u, target); answers.IsRedirect(r.Status) && target != "" && err == nil {
+		e.Message += " and names another address, " + locator.RedactWebhook(to.String())
+		if sameReceiver(r.Status, u, to) {
+			r.moved = to.String()
+		}
+	}
+	return r, e
+}
+
+// sameReceiver tells that a redirect only says how the receiver's address is written:
+// with https, with a slash at the end, or, for good, with another path. Where else
+// people are sent for a while is often a page to log in, which takes any request.
+func sameReceiver(status int, from, to *url.URL) bool {
+	sameHost := location.SameOrigin(from, to) || from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
+	switch status {
+	case http.StatusMovedPermanently, http.StatusPermanentRedirect:
+		return sameHost
+	case http.StatusFound, http.StatusTemporaryRedirect:
+		return sameHost && strings.TrimSuffix(from.Path, "/") == strings.TrimSuffix(to.Path, "/")
+	}
+	return false
+}
+
+var errLongAnswer = errors.New("the answer is longer than is read of it")
+
+func (w *Client) send(ctx context.Context, u *url.URL, d Delivery) (*http.Response, *network.Exchange, error) {
+	c := w.secure
+	if u.Scheme != "https" {
+		c = w.plain
+	}
+	through, err := c.Reach(remote.Network{}, u)
+	if err != nil {
+		return nil, nil, err
+	}
+	x := network.NewExchange(ctx, u.Host, through.Proxy)
+	r, err := http.NewRequestWithContext(x.Context, http.MethodPost, u.String(), bytes.NewReader(d.Body))
+	if err != nil {
+		x.Cancel(nil)
+		return nil, nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")
+	}
+	r.Header.Set("User-Agent", c.Config().UserAgent)
+	for _, h := range d.Headers {
+		r.Header.Add(h.Name, h.Value)
+	}
+	r.Header.Set("Content-Type", d.ContentType)
+	r.Header.Set("Accept-Encoding", "identity")
+	if err := sign(r.Header, d.Secret, d.ID, d.Body, time.Now()); err != nil {
+		x.Cancel(nil)
+		return nil, nil, err
+	}
+	resp, err := through.Sources.RoundTrip(r)
+	if err = network.ProxyRefused(resp, err); err != nil {
+		err = x.Explain(err)
+		x.Cancel(nil)
+		return nil, nil, err
+	}
+	return resp, x, nil
+}
+
+// refused is the error of an answer that is not 2xx.
+func refused(a Answer, u *url.URL) *errcode.Error {
+	e := &errcode.Error{
+		Code: errcode.WebhookStatus, Op: "deliver", Subject: u.Host, Status: a.Status, RetryAfter: a.RetryAfter,
+		Message: strings.TrimSpace(fmt.Sprintf("the receiver answered %d %s", a.Status, http.StatusText(a.Status))),
+	}
+	switch {
+	case a.Status == http.StatusGone:
+		e.Code = errcode.WebhookGone
+	case a.Status/100 == 3:
+		e.Code = errcode.WebhookRedirect
+	}
+	return e
+}
+
+func undelivered(err error, u *url.URL) *errcode.Error {
+	e := network.OpenError(err, u)
+	e.Op = "deliver"
+	return e
+}

@@ -1,0 +1,190 @@
+package ftp_test
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"math/big"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/storage/backend/webtest"
+	"godwit/transfer/remote"
+)
+
+// TestServers reads from vsftpd and ProFTPD, which want the session of the control
+// connection for data.
+func TestServers(t *testing.T) {
+	s := newSite(t)
+	dir := filepath.Dir(s.path)
+	certificate := newCertificate(t, dir)
+	secured := "ssl_enable=YES\nallow_anon_ssl=YES\nforce_anon_logins_ssl=YES\nforce_anon_data_ssl=YES\nrequire_ssl_reuse=YES\n" +
+		"ssl_ciphers=HIGH\nrsa_cert_file=" + filepath.Join(dir, "tls.pem") + "\n"
+	for name, start := range map[string]func(t *testing.T) (base string){
+		"vsftpd":          func(t *testing.T) string { return "ftp://" + vsftpd(t, dir, "") },
+		"vsftpd explicit": func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured) },
+		"vsftpd implicit": func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured+"implicit_ssl=YES\n") },
+		"proftpd":         func(t *testing.T) string { return "ftp://" + proftpd(t, dir, "") },
+		"proftpd explicit": func(t *testing.T) string {
+			return "ftps://" + proftpd(t, dir, "LoadModule mod_tls.c\nTLSEngine on\nTLSRequired on\nTLSRSACertificateFile "+
+				filepath.Join(dir, "tls.pem")+"\nTLSRSACertificateKeyFile "+filepath.Join(dir, "tls.pem")+"\n")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			req := s.all()
+			req.URL = start(t) + "/a%20b%25.bin"
+			if strings.HasPrefix(name, "vsftpd") {
+				req.Headers = nil // anonymous
+			}
+			req.Network = remote.Network{Authorities: certificate}
+			first, got := s.open(t, req)
+			if !bytes.Equal(got, s.content) || !first.Validator.Strong() {
+				t.Errorf("%d bytes, %+v", len(got), first.Validator)
+			}
+			req.Offset, req.Length, req.Size, req.Validator = 1<<20, 1<<20, first.Size, first.Validator
+			for range 2 {
+				if _, got = s.open(t, req); !bytes.Equal(got, s.content[1<<20:2<<20]) {
+					t.Errorf("%d bytes of a part", len(got))
+				}
+			}
+		})
+	}
+}
+
+func vsftpd(t *testing.T, dir, more string) (addr string) {
+	return serve(t, "vsftpd", func(port string) []string {
+		return []string{write0(t, fmt.Sprintf(`listen=YES
+background=NO
+listen_address=127.0.0.1
+listen_port=%s
+anonymous_enable=YES
+no_anon_password=YES
+anon_root=%s
+run_as_launching_user=YES
+secure_chroot_dir=%s
+seccomp_sandbox=NO
+anon_world_readable_only=NO
+%s`, port, dir, t.TempDir(), more))}
+	})
+}
+
+// sesame is the hash of that password.
+const sesame = "$5$9vDT4KWQ6XAFDYrj$t2uuY/NAjnU/NWFkw5E00OLKsHQTLanokHJD7aSe9W."
+
+func proftpd(t *testing.T, dir, more string) (addr string) {
+	us, err := user.Current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The password is that of the site.
+	users := write0(t, fmt.Sprintf("bob:%s:%s:%s::%s:/bin/sh\n", sesame, us.Uid, us.Gid, dir))
+	return serve(t, "proftpd", func(port string) []string {
+		return []string{"-n", "-c", write0(t, fmt.Sprintf(`%[4]s
+ServerType standalone
+DefaultServer on
+DefaultAddress 127.0.0.1
+Port %[1]s
+UseIPv6 off
+PidFile %[2]s/proftpd.pid
+ScoreboardFile none
+DelayEngine off
+WtmpLog off
+TransferLog none
+SystemLog none
+User %[3]s
+RequireValidShell off
+AuthUserFile %[5]s
+AuthOrder mod_auth_file.c
+RootLogin on
+`, port, dir, us.Username, more, users))}
+	})
+}
+
+// write0 writes a configuration that nobody else may read.
+func write0(t *testing.T, text string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "conf")
+	write(t, path, []byte(text))
+	return path
+}
+
+// serve runs a server until the test ends.
+func serve(t *testing.T, program string, args func(port string) []string) (addr string) {
+	t.Helper()
+	path, err := exec.LookPath(program)
+	if err != nil {
+		webtest.Missing(t, err)
+	}
+	addr = webtest.FreeAddress()
+	cmd := exec.CommandContext(t.Context(), path, args(strings.TrimPrefix(addr, "127.0.0.1:"))...)
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait()
+		close(ended)
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Signal(os.Interrupt)
+		_ = cmd.Process.Kill()
+		<-ended
+	})
+	again := time.NewTicker(10 * time.Millisecond)
+	defer again.Stop()
+	for {
+		if c, err := net.Dial("tcp", addr); err == nil {
+			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
+			_, _ = bufio.NewReader(c).ReadString('\n')
+			_ = c.Close()
+			return addr
+		}
+		select {
+		case <-ended:
+			text, _ := os.ReadFile(log.Name())
+			t.Fatalf("%s ended: %s", program, text)
+		case <-again.C:
+		}
+	}
+}
+
+// newCertificate writes one for this machine, with its key, to tls.pem.
+func newCertificate(t *testing.T, dir string) string {
+	t.Helper()
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true,
+	}
+	made, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	secret, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: made})
+	write(t, filepath.Join(dir, "tls.pem"), append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret}), certificate...))
+	return string(certificate)
+}

@@ -1,0 +1,211 @@
+// Package sftp reads files from SFTP servers, and writes them there.
+//
+// [Client] has the methods of backend.Client for downloads and of protocol.Client for uploads.
+// Size and modification time are all that tells one version of a file from another; both are
+// compared when a file is opened and again after its last byte. A file ends where the server
+// reports its end, whatever size it has reported.
+//
+// A server's host key must be pinned by the request or be in a known_hosts file. There is
+// no way to accept any key.
+package sftp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/pkg/sftp"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// openTimeout is how long connecting to a server and opening a file may take.
+const openTimeout = time.Minute
+
+// Config describes a Client.
+type Config struct {
+	// Endpoint has policy, proxies and time-outs.
+	Endpoint network.Config
+	// KnownHosts are files in the format of OpenSSH, read anew for each connection. Those
+	// that do not exist are left out.
+	KnownHosts []string
+	// User logs in where a URL names nobody. Keys are files with private keys, and Agent is
+	// the socket of an agent, for requests that bring no key. All may be empty.
+	User  string
+	Keys  []string
+	Agent string
+}
+
+// Client opens files on SFTP servers. It is safe for concurrent use and keeps
+// connections.
+type Client struct {
+	config    Config
+	transport *network.Transport
+
+	mu sync.Mutex // guards what follows
+	// idle are the sessions that are kept, links all connections. Turns, by address, are
+	// held while a connection is made.
+	idle  map[account][]*session
+	links map[account][]*link
+	turns map[string]chan struct{}
+	// inOrder are the accounts whose uploads have failed with several streams.
+	inOrder map[account]bool
+	// retained are the open files that wait for their next range.
+	retained map[download][]*handle
+}
+
+// New makes a Client.
+func New(config Config) *Client {
+	return &Client{
+		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
+		idle: map[account][]*session{}, links: map[account][]*link{}, turns: map[string]chan struct{}{},
+		retained: map[download][]*handle{},
+	}
+}
+
+// Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading
+// the body, which the caller closes.
+func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	u, err := url.Parse(req.URL)
+	if err != nil || u.Scheme != "sftp" {
+		return nil, errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
+	}
+	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
+	defer cancel()
+	file := download{c.accountFor(req, u), pathOf(u), ctx.Done()}
+	var r *backend.Response
+	if req.Method == http.MethodHead {
+		r, err = c.head(soon, req, file)
+	} else {
+		r, err = c.get(ctx, soon, req, file, u.Host)
+	}
+	if err != nil {
+		return nil, network.Describe(soon, refused(err, file.path), u.Host)
+	}
+	return r, nil
+}
+
+// pathOf is the path on the server. As in curl, one that begins with /~/ is in the home
+// folder, where a session begins.
+func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
+
+// inSession runs a request in a session, and returns the session if the request succeeds. A session
+// that was kept may have ended meanwhile.
+func (c *Client) inSession(ctx context.Context, to account, request func(*session) error) (*session, error) {
+	for {
+		s, kept, err := c.session(ctx, to)
+		if err != nil {
+			return nil, err
+		}
+		switch err = within(ctx, func() error { return request(s) }); {
+		case err == nil:
+			return s, nil
+		case isRefusal(err):
+			c.give(s)
+			return nil, err
+		}
+		if c.end(s); !kept || !isLost(err) {
+			return nil, err
+		}
+	}
+}
+
+// head describes a file without opening it: a mailbox lets a file be opened only once.
+func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
+	var attributes fs.FileInfo
+	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
+		attributes, err = s.sftp.Stat(file.path)
+		return err
+	})
+	info := backend.UnknownFile
+	if err == nil {
+		c.give(s)
+		info, err = describe(attributes)
+	}
+	if err != nil && (!isRefusal(err) || errors.Is(err, fs.ErrNotExist)) {
+		return nil, err
+	}
+	r, e := info.Answer(req)
+	if e != nil {
+		return nil, e
+	}
+	r.Body = http.NoBody
+	return r, nil
+}
+
+// get opens a range of a file. Soon bounds the opening, ctx the reading.
+func (c *Client) get(ctx, soon context.Context, req backend.Request, file download, host string) (*backend.Response, error) {
+	h, info, err := c.openFile(soon, file)
+	if err != nil {
+		return nil, err
+	}
+	r, e := info.Answer(req)
+	if e != nil {
+		c.closeFile(soon, h)
+		return nil, e
+	}
+	r.Exact = true
+	b := &body{
+		ctx: ctx, client: c, handle: h, info: info, aborted: make(chan struct{}),
+		at: r.Offset, next: r.Offset, horizon: r.Offset + r.Length, toEnd: info.ReadsToEnd(r),
+		retain: req.Retain && r.Ranges && !info.Small() && !req.DescribesOnly(),
+	}
+	if b.toEnd {
+		b.horizon = max(info.Size, 0)
+	}
+	if e := info.Deliver(ctx, c.transport, host, req, r, b); e != nil {
+		return nil, e
+	}
+	return r, nil
+}
+
+// openFile opens and describes a file, or takes a handle that was retained for it.
+func (c *Client) openFile(ctx context.Context, file download) (*handle, backend.File, error) {
+	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
+		if info, err := h.stat(ctx); err == nil {
+			return h, info, nil
+		}
+		c.end(h.session)
+	}
+	h := &handle{path: file.path}
+	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
+		h.file, err = s.sftp.Open(file.path)
+		return err
+	})
+	if err != nil {
+		return nil, backend.File{}, err
+	}
+	h.session = s
+	info, err := h.stat(ctx)
+	if err != nil {
+		c.closeFile(ctx, h)
+		return nil, info, err
+	}
+	return h, info, nil
+}
+
+// refused says why a server does not let a file be read.
+func refused(err error, path string) error {
+	var status *sftp.StatusError
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		text := "there is no such file on the server"
+		if strings.HasPrefix(path, "/") {
+			text += "; a path in the home folder is written sftp://HOST/~/PATH"
+		}
+		return &errcode.Error{Code: errcode.SourceMissing, Message: text}
+	case errors.Is(err, fs.ErrPermission):
+		return &errcode.Error{Code: errcode.Status, Message: "the server does not let this user read the file"}
+	case errors.As(err, &status):
+		return &errcode.Error{Code: errcode.StatusRetry, Message: "the server cannot read the file now"}
+	}
+	return err
+}

@@ -1,0 +1,103 @@
+package sftp
+
+import (
+	"context"
+	"io/fs"
+	"slices"
+
+	"github.com/pkg/sftp"
+
+	"godwit/panics"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// handle is a file that is open for reading, with the session that it occupies.
+type handle struct {
+	session *session
+	file    *sftp.File
+	path    string
+}
+
+// download identifies the requests for one file that end with the same context.
+type download struct {
+	account account
+	path    string
+	done    <-chan struct{}
+}
+
+// stat describes an open file. Servers may refuse FSTAT, STAT or both.
+func (h *handle) stat(ctx context.Context) (backend.File, error) {
+	var info fs.FileInfo
+	err := within(ctx, func() (err error) {
+		if info, err = h.file.Stat(); isRefusal(err) {
+			info, err = h.session.sftp.Stat(h.path)
+		}
+		return err
+	})
+	switch {
+	case isRefusal(err):
+		return backend.UnknownFile, nil
+	case err != nil:
+		return backend.File{}, err
+	}
+	return describe(info)
+}
+
+// describe converts the attributes of a file. The library reports a missing size or time as 0.
+func describe(info fs.FileInfo) (backend.File, error) {
+	if !info.Mode().IsRegular() {
+		return backend.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
+	}
+	found := backend.File{Size: max(info.Size(), 0)}
+	if info.ModTime().Unix() > 0 {
+		found.Modified = info.ModTime()
+	}
+	return found, nil
+}
+
+// closeFile closes a file. Its session is used again if the responses under way arrive soon.
+func (c *Client) closeFile(ctx context.Context, h *handle) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	if err := within(ctx, h.file.Close); err != nil && !isRefusal(err) { // Close waits for all reads
+		c.end(h.session)
+		return
+	}
+	c.give(h.session)
+}
+
+// retain keeps a file open for further ranges until ctx ends. Some servers remove a file as soon as
+// any of its handles is closed.
+func (c *Client) retain(ctx context.Context, h *handle) {
+	key := download{h.session.link.account, h.path, ctx.Done()}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	kept, known := c.retained[key]
+	c.retained[key] = append(kept, h)
+	if known {
+		return
+	}
+	context.AfterFunc(ctx, panics.Guard(ctx, func() {
+		c.mu.Lock()
+		handles := c.retained[key]
+		delete(c.retained, key)
+		c.mu.Unlock()
+		for _, h := range handles {
+			c.closeFile(ctx, h)
+		}
+	}))
+}
+
+// takeRetained returns a handle that retain has kept, or nil.
+func (c *Client) takeRetained(key download) *handle {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	kept := c.retained[key]
+	if len(kept) == 0 {
+		return nil
+	}
+	h := kept[0]
+	c.retained[key] = slices.Delete(kept, 0, 1)
+	return h
+}

@@ -1,0 +1,196 @@
+package sftp_test
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// sending is an upload, and what the actors that have one would do.
+type sending struct {
+	client *sftp.Client
+	upload.Upload
+	read atomic.Int64
+}
+
+// made is when the source of every upload was written.
+var made = time.Date(2020, 5, 17, 12, 0, 0, 0, time.UTC)
+
+func newSending(c *sftp.Client, url string, content []byte) *sending {
+	s := &sending{client: c}
+	s.Upload = upload.Upload{
+		URL: url, Headers: login(sftptest.User, sftptest.Password), Size: int64(len(content)),
+		Outgoing: request.Outgoing{SourcePin: request.Pin{Modified: made}}, Mode: func() fs.FileMode { return 0o750 },
+		Open: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+			return io.NopCloser(io.TeeReader(bytes.NewReader(content[offset:offset+length]), counter{&s.read})), nil
+		},
+		OpenQuietly: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+			return io.NopCloser(bytes.NewReader(content[offset : offset+length])), nil
+		},
+	}
+	return s
+}
+
+type counter struct{ n *atomic.Int64 }
+
+func (c counter) Write(p []byte) (int, error) {
+	c.n.Add(int64(len(p)))
+	return len(p), nil
+}
+
+// once makes one attempt, with the requests and the state that package transfer has for it.
+func (s *sending) once(t *testing.T) (f *upload.Failure) {
+	t.Helper()
+	defer func() {
+		if f != nil && f.Err.Code == errcode.SessionLost {
+			if e := s.client.Discard(t.Context(), &s.Upload, s.Session.URL); e != nil {
+				t.Log(e)
+			}
+			s.Session = remote.Session{Exposed: s.Session.Exposed}
+		}
+	}()
+	var found upload.Found
+	if s.Session.URL == "" && !s.Session.Exposed {
+		opened, f := s.client.OpenSession(t.Context(), &s.Upload)
+		if f != nil {
+			return f
+		}
+		s.Session = opened.Session
+	} else if found, f = s.client.FindSession(t.Context(), &s.Upload); f != nil || found.Answer != nil {
+		return f
+	}
+	if found.Offset < s.Session.Offset {
+		return &upload.Failure{Err: errcode.Errorf(errcode.SessionLost, "the server has %d bytes", found.Offset)}
+	}
+	s.Session.Offset = found.Offset
+	// Like the sender, Send sees the session as it was when it began.
+	d := s.Upload
+	_, f = s.client.Send(t.Context(), &d, found.Offset, upload.Progress{
+		Confirmed: func(offset int64, _ time.Time) { s.Session.Offset = max(s.Session.Offset, offset) },
+		Synced:    func(offset int64) { s.Session.Offset, s.Session.Synced = max(s.Session.Offset, offset), offset },
+	})
+	s.Session.Exposed = s.Session.Exposed || f != nil && f.Unknown
+	return f
+}
+
+// must sends everything; the folder then has the file alone.
+func (s *sending) must(t *testing.T, path string, content []byte) {
+	t.Helper()
+	if f := s.once(t); f != nil {
+		t.Fatal(f.Err)
+	}
+	got, err := os.ReadFile(path)
+	if err != nil || !bytes.Equal(got, content) {
+		t.Errorf("%d bytes arrived, %v", len(got), err)
+	}
+	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), ".*")); len(left) > 0 {
+		t.Errorf("there is %v", left)
+	}
+}
+
+func TestUpload(t *testing.T) {
+	s := newSite(t)
+	folder := filepath.Join(filepath.Dir(s.path), "new", "folder")
+	for name, size := range map[string]int{"empty": 0, "small": 10, "big file%": len(s.content), strings.Repeat("ä", 127): 1} {
+		path := filepath.Join(folder, name)
+		up := newSending(s.client, locator.BelowURL("sftp://"+s.Addr+"/~/new/folder/", name), s.content[:size])
+		up.must(t, path, s.content[:size])
+		info, err := os.Stat(path)
+		if err != nil || !info.ModTime().Equal(made) || info.Mode() != 0o750 {
+			t.Errorf("%s: %v, %v", name, info, err)
+		}
+	}
+	if n := s.Accepted.Load(); n != 1 {
+		t.Errorf("%d connections", n)
+	}
+}
+
+func TestUploadGoesOn(t *testing.T) {
+	s := newSite(t)
+	content := bytes.Repeat(s.content, 4)
+	up := newSending(s.client, "sftp://"+s.Addr+"/~/up", content)
+	s.CutAfter.Store(5 << 20)
+	breaks := 0
+	for up.once(t) != nil {
+		if breaks++; breaks > 20 {
+			t.Fatal("it never arrives")
+		}
+		growing, _ := filepath.Glob(filepath.Join(filepath.Dir(s.path), ".up*"))
+		if info, err := os.Stat(strings.Join(growing, " ")); err != nil || info.Mode().Perm()&0o007 != 0 {
+			t.Errorf("others may read what has arrived: %v, %v", info, err)
+		}
+		s.client.Close() // another node has other connections
+	}
+	s.CutAfter.Store(0)
+	up.must(t, filepath.Join(filepath.Dir(s.path), "up"), content) // as if the response was lost
+	if most := int64(len(content) + breaks*4<<20); breaks == 0 || up.read.Load() > most {
+		t.Errorf("%d bytes were read, %d are enough after %d breaks", up.read.Load(), most, breaks)
+	}
+}
+
+func TestUploadAgainstWhatExists(t *testing.T) {
+	s := newSite(t)
+	url := "sftp://" + s.Addr + "/~/a%20b%25.bin"
+	up := newSending(s.client, url, []byte("new"))
+	if f := up.once(t); f == nil || f.Err.Code != errcode.DestExists {
+		t.Errorf("it exists: %+v", f)
+	}
+	// It may come to exist meanwhile.
+	late := newSending(s.client, "sftp://"+s.Addr+"/~/late", []byte("new"))
+	opened, f := s.client.OpenSession(t.Context(), &late.Upload)
+	if f != nil {
+		t.Fatal(f.Err)
+	}
+	late.Session = opened.Session
+	write(t, filepath.Join(filepath.Dir(s.path), "late"), []byte("old"))
+	if f := late.once(t); f == nil || f.Err.Code != errcode.DestExists {
+		t.Errorf("it came to exist: %+v", f)
+	}
+	if e := s.client.Discard(t.Context(), &late.Upload, late.Session.URL); e != nil {
+		t.Error(e)
+	}
+	up.Replace = true
+	up.must(t, s.path, []byte("new"))
+	if info, err := os.Stat(s.path); err != nil || info.Mode() != 0o600 {
+		t.Errorf("permissions of the file that was replaced: %v, %v", info, err)
+	}
+	up = newSending(s.client, "sftp://"+s.Addr+filepath.Dir(s.path), []byte("new"))
+	if f := up.once(t); f == nil || f.Err.Code != errcode.Status {
+		t.Errorf("a folder: %+v", f)
+	}
+}
+
+func TestUploadStopsWithItsNode(t *testing.T) {
+	s := newSite(t)
+	up := newSending(s.client, "sftp://"+s.Addr+"/~/up", s.content)
+	up.Finishing = func() bool { return up.read.Load() >= 1<<20 }
+	if f := up.once(t); f == nil || f.Err.Code != errcode.ShuttingDown || up.Session.Offset < 1<<20 {
+		t.Errorf("%+v after %d bytes", f, up.Session.Offset)
+	}
+	up.Finishing = nil
+	up.must(t, filepath.Join(filepath.Dir(s.path), "up"), s.content)
+}
+
+func TestUploadWhoseFileIsGone(t *testing.T) {
+	s := newSite(t)
+	up := newSending(s.client, "sftp://"+s.Addr+"/~/up", s.content)
+	up.Session.URL = "sftp://" + s.Addr + "/~/.up.godwit-part"
+	if _, f := s.client.Send(t.Context(), &up.Upload, 10, upload.Progress{}); f == nil || f.Err.Code != errcode.SessionLost {
+		t.Errorf("%+v", f)
+	}
+}

@@ -1,0 +1,174 @@
+package protocol
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+const (
+	// gcsChunk is how many bytes one request has, unless asked; all but the last
+	// have a multiple of gcsUnit.
+	gcsChunk = 32 << 20
+	gcsUnit  = 256 << 10
+	// gcsLife is for how long a session is kept.
+	gcsLife = 7 * 24 * time.Hour
+	// statusCanceled is what the service answers once a session was deleted.
+	statusCanceled = 499
+)
+
+// gcs is the resumable upload of Google Cloud Storage. The URL is that which
+// makes a session, the JSON API's or a signed one of the XML API.
+type gcs struct{}
+
+func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	header := http.Header{
+		"X-Goog-Resumable":        {"start"}, // signed URLs have it among what is signed
+		"X-Upload-Content-Length": {strconv.FormatInt(d.Size, 10)},
+	}
+	if kind := d.MediaType(); kind != "" {
+		header.Set("X-Upload-Content-Type", kind)
+	}
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPost, URL: d.URL, Header: header, Keyless: true,
+		Body: d.Body(ctx, 0, 0), // so that a Content-Type is sent, if it is signed
+	})
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	if !r.OK() {
+		return upload.Opened{}, r.Refused()
+	}
+	at, e := d.Resource(r.URL, r.Header["Location"], nil)
+	if e != nil {
+		return upload.Opened{}, &upload.Failure{Err: upload.SendError(e, r.URL), Answer: r.Answer()}
+	}
+	return upload.Opened{Session: remote.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
+}
+
+// status asks how much of the content is there, which also ends an upload that
+// has everything.
+func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*upload.Reply, *upload.Failure) {
+	return c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: d.Session.URL, Partial: true,
+		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes */%d", d.Size)}},
+	})
+}
+
+func (p gcs) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
+	r, f := p.status(ctx, c, d)
+	if f != nil {
+		return upload.Found{}, f
+	}
+	if f = p.refused(r); f != nil {
+		return upload.Found{}, f
+	}
+	if r.OK() {
+		return upload.Found{Offset: d.Size, Answer: r.Answer()}, nil
+	}
+	n, _ := received(r)
+	return upload.Found{Offset: n}, nil
+}
+
+// refused is nil for an answer that says how much is there, or that all is.
+func (gcs) refused(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusPermanentRedirect:
+		return nil
+	case http.StatusNotFound, http.StatusGone, statusCanceled:
+		return r.Forgotten()
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}
+
+func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	size := max(d.Chunk(gcsChunk)/gcsUnit*gcsUnit, gcsUnit)
+	for at := from; ; {
+		var r *upload.Reply
+		var f *upload.Failure
+		if at >= d.Size {
+			r, f = p.status(ctx, c, d)
+		} else {
+			r, f = c.chunk(ctx, d, d.Session.URL, at, min(at+size, d.Size))
+		}
+		if f != nil {
+			return nil, f
+		}
+		if f = p.refused(r); f != nil {
+			return nil, f
+		}
+		if r.OK() {
+			return p.finish(r, at+size, d.Size)
+		}
+		has, _ := received(r)
+		if has > at+size {
+			return nil, r.Failed(errcode.UploadProtocol, "the server has %d bytes, only %d were sent", has, at+size)
+		}
+		if f = misplaced(r, at, has, d.Size); f != nil {
+			return nil, f
+		}
+		progress.Confirmed(has, d.Session.Expires)
+		at = has
+	}
+}
+
+// finish is the answer to the last chunk.
+func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Failure) {
+	if end < size {
+		return nil, r.Failed(errcode.UploadProtocol, "the server took the upload for complete after %d bytes of %d", end, size)
+	}
+	return r.Answer(), nil
+}
+
+func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
+	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url})
+}
+
+// abandon asks for the deletion of an upload, if what lies at its URL is one that
+// still waits for content.
+func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, header http.Header, waits func(http.Header) bool) *upload.Failure {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
+	switch {
+	case f != nil:
+		return f
+	case !r.OK():
+		return unerased(r)
+	case !waits(r.Header):
+		return nil
+	}
+	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url, Header: header})
+}
+
+// erase makes a request that deletes. What is gone, or never was, is deleted. It
+// may lie where the upload went before its user named another origin, which the
+// user's headers are not sent to.
+func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) *upload.Failure {
+	m.Named = true
+	r, f := c.sender.Deliver(ctx, d, m)
+	if f != nil {
+		return f
+	}
+	return unerased(r)
+}
+
+// unerased is the failure of an answer after which something may be left that can
+// be deleted.
+func unerased(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:
+		return nil
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}

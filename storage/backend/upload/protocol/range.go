@@ -1,0 +1,186 @@
+package protocol
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"godwit/internal/network/answers"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+// rangeChunk is how many bytes one PUT with a Content-Range has, unless asked: a
+// multiple of 256 KiB, as Google wants it, and of 320 KiB, as OneDrive does.
+const rangeChunk = 15 << 20
+
+// ranged sends the content in order, in PUTs with a Content-Range (RFC 9110,
+// section 14.5). There is no session: every success says that the chunk is
+// there, and HEAD may say how much is.
+type ranged struct{}
+
+func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
+	return upload.Opened{}, nil
+}
+
+func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
+
+// find believes the server no more than what was confirmed: what lies there
+// beyond that may be of an earlier upload to the same URL.
+func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+	if f != nil {
+		return upload.Found{}, f
+	}
+	found := upload.Found{Offset: d.Session.Offset}
+	if n, ok := lengthOf(r); ok {
+		found.Offset = min(n, found.Offset)
+	}
+	return found, nil
+}
+
+// lengthOf is what an answer to HEAD says of the length of what is there.
+func lengthOf(r *upload.Reply) (int64, bool) {
+	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
+		return 0, false
+	}
+	return answers.Number(strings.TrimSpace(r.Header.Get("Content-Length")))
+}
+
+func (p ranged) send(ctx context.Context, c *Client, d *upload.Upload, from int64, progress upload.Progress) (*upload.Answer, *upload.Failure) {
+	if d.Size == 0 {
+		return p.sendEmpty(ctx, c, d)
+	}
+	size := d.Chunk(rangeChunk)
+	if from >= d.Size {
+		from = max(d.Size-size, 0) // its answer is wanted
+	}
+	for at := from; ; {
+		end := min(at+size, d.Size)
+		r, f := c.chunk(ctx, d, d.URL, at, end)
+		if f != nil {
+			return nil, f
+		}
+		if f = p.refused(r); f != nil {
+			return nil, f
+		}
+		has, told := received(r)
+		if told && r.Status == http.StatusPermanentRedirect && has < end {
+			end = has
+			if f = misplaced(r, at, has, d.Size); f != nil {
+				return nil, f
+			}
+		}
+		if end == d.Size {
+			return p.check(ctx, c, d, r, from)
+		}
+		progress.Confirmed(end, d.Session.Expires)
+		at = end
+	}
+}
+
+func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*upload.Answer, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: d.URL, ContentType: d.ContentType,
+		Body: d.Body(ctx, 0, 0),
+	})
+	switch {
+	case f != nil:
+		return nil, f
+	case !r.OK():
+		return nil, r.Refused()
+	}
+	return r.Answer(), nil
+}
+
+// refused is nil for an answer that confirms a chunk.
+func (ranged) refused(r *upload.Reply) *upload.Failure {
+	switch r.Status {
+	case http.StatusPermanentRedirect:
+		if _, told := received(r); told || r.Left == 0 {
+			return nil
+		}
+		return r.Failed(errcode.UploadProtocol, "the server answered 308 before it had the chunk, and not how much it has")
+	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
+		return r.Failed(errcode.UploadProtocol, "the server does not take a PUT with Content-Range: %s", answers.StatusText(r.Status))
+	}
+	if r.OK() {
+		return nil
+	}
+	return r.Refused()
+}
+
+// check asks whether the server has the whole content: a server that ignores Content-Range has only
+// the last chunk. A server that refuses HEAD is believed. from is where this attempt began.
+func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply, from int64) (*upload.Answer, *upload.Failure) {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient && d.Size > d.Chunk(rangeChunk):
+		return nil, f
+	case f != nil || r.Status != http.StatusOK:
+		return last.Answer(), nil //nolint:nilerr // the server has taken it
+	}
+	if n, ok := lengthOf(r); ok && n != d.Size {
+		e := errcode.Errorf(errcode.UploadIncomplete, "the server has %d bytes, %d were sent", n, d.Size)
+		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: last.Answer()}
+	}
+	if from > 0 {
+		if f := p.checkBeginning(ctx, c, d, min(from, upload.MaxAnswer)); f != nil {
+			return nil, f
+		}
+	}
+	return last.Answer(), nil
+}
+
+// checkBeginning compares the first n bytes of a resumed upload with the source, if the server sends
+// them. A server that has lost the partial file creates a new one that begins with zeros.
+func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n int64) *upload.Failure {
+	r, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodGet, URL: d.URL, Header: http.Header{"Range": {fmt.Sprintf("bytes=0-%d", n-1)}},
+	})
+	switch {
+	case f != nil && f.Err.Code.Class() == errcode.Transient:
+		return f
+	case f != nil || !r.OK() || r.Header.Get("Content-Encoding") != "" || int64(len(r.Body)) < n:
+		return nil
+	}
+	same, f := d.StartsWith(ctx, r.Body[:n])
+	if f == nil && !same {
+		f = r.Failed(errcode.SessionLost, "the server has lost the beginning of the upload")
+	}
+	return f
+}
+
+// chunk sends the bytes from at to before end of the content in a PUT of their
+// own, with a Content-Range (RFC 9110, section 14.5). A 308 without a Location is
+// an answer.
+func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, end int64) (*upload.Reply, *upload.Failure) {
+	if d.Ending() {
+		return nil, upload.Stopping()
+	}
+	return c.sender.Deliver(ctx, d, upload.Message{
+		Method: http.MethodPut, URL: url, Size: end - at, ContentType: d.ContentType, Partial: true, Keyless: true,
+		Header: http.Header{"Content-Range": {fmt.Sprintf("bytes %d-%d/%d", at, end-1, d.Size)}},
+		Body:   d.Body(ctx, at, end-at),
+	})
+}
+
+// received is how many bytes an answer 308 says the server has: those up to the end
+// of its Range, which begins at 0. Without one ok is false.
+func received(r *upload.Reply) (n int64, ok bool) {
+	last, found := strings.CutPrefix(strings.ReplaceAll(r.Header.Get("Range"), " ", ""), "bytes=0-")
+	if n, ok = answers.Number(last); !found || !ok {
+		return 0, false
+	}
+	return n + 1, true
+}
+
+// misplaced is the failure of an answer that says that the server has other bytes
+// than it should; nil where it has at least one more than before, and not all.
+func misplaced(r *upload.Reply, before, has, size int64) *upload.Failure {
+	if has > before && has < size {
+		return nil
+	}
+	return r.Failed(errcode.UploadOffset, "the server says that it has %d bytes of %d, it had %d before", has, size, before)
+}

@@ -1,0 +1,54 @@
+package protocol
+
+import (
+	"net/http"
+	"testing"
+
+	"godwit/storage/backend/upload"
+	"godwit/storage/backend/uploadtest"
+	"godwit/storage/backend/webtest"
+	"godwit/transfer/remote"
+)
+
+// Where an upload is to be continued is shown to nobody: not in answers that
+// refuse it either.
+func TestSessionsAreNotShown(t *testing.T) {
+	s := uploadtest.NewTus(t, uploadtest.Options{})
+	u := newTusSender(t, s, 1000)
+	session, f := u.c.OpenSession(t.Context(), &u.d)
+	if f != nil {
+		t.Fatal(f.Err)
+	}
+	u.d.Session = session.Session
+	u.d.Session.Protocol = remote.ProtocolTus
+	s.Set(func(f *uploadtest.Faults) {
+		f.Status, f.StatusTimes = http.StatusForbidden, webtest.Always
+	})
+	_, find := u.c.FindSession(t.Context(), &u.d)
+	_, send := u.c.Send(t.Context(), &u.d, 0, u.progress())
+	for name, f := range map[string]*upload.Failure{"find": find, "send": send} {
+		if f == nil || f.Answer == nil || f.Answer.Shown.StatusCode != http.StatusForbidden || f.Answer.Shown.ActualURL != s.URL() {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
+// What is left at the origin of before is removed there, without the headers that
+// belong to the origin of now.
+func TestDiscardsAtAnotherOrigin(t *testing.T) {
+	s := uploadtest.NewTus(t, uploadtest.Options{})
+	u := newTusSender(t, s, 1000)
+	session, f := u.c.OpenSession(t.Context(), &u.d)
+	if f != nil {
+		t.Fatal(f.Err)
+	}
+	u.d.URL, u.d.Headers = "http://another.example/files/", []remote.Header{{Name: "Authorization", Value: "Bearer S3CRET"}}
+	if e := u.c.Discard(t.Context(), &u.d, session.URL); e != nil || len(s.Uploads()) > 0 {
+		t.Errorf("%v, %d are left", e, len(s.Uploads()))
+	}
+	for _, r := range s.Requests() {
+		if len(r.Header["Authorization"]) > 0 {
+			t.Errorf("%s has the headers of another origin", r.Method)
+		}
+	}
+}

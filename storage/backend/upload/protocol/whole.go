@@ -1,0 +1,57 @@
+package protocol
+
+import (
+	"context"
+	"net/http"
+
+	"godwit/internal/network/answers"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// whole sends everything in one request, PUT, POST or another method. It cannot
+// be asked about.
+type whole struct{}
+
+func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
+	return upload.Opened{}, nil
+}
+
+func (whole) find(context.Context, *Client, *upload.Upload) (upload.Found, *upload.Failure) {
+	return upload.Found{}, nil
+}
+
+func (whole) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
+
+func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ upload.Progress) (*upload.Answer, *upload.Failure) {
+	if d.Ending() {
+		return nil, upload.Stopping()
+	}
+	header := http.Header{}
+	d.SetDigests(header)
+	reply, f := c.sender.Deliver(ctx, d, upload.Message{
+		Method: d.Method, URL: d.URL, Header: header, Expect: d.Outgoing.Expect, ContentType: d.ContentType,
+		Body: d.Body(ctx, 0, d.Size), Size: d.Size, Fresh: true, Once: !repeatable(d),
+	})
+	switch {
+	case f != nil:
+		return nil, f
+	case reply.Accepted():
+		return reply.Located(), nil
+	case answers.IsRedirect(reply.Status):
+		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that must not be made twice, and may have carried it out")
+		f.Unknown = true
+		return nil, f
+	}
+	f = refusedByS3(reply)
+	if _, code := s3Result(reply.Body); code == "SignatureDoesNotMatch" && d.MediaType() != "" {
+		f.Err.Message += ": " + code + "; if the URL was signed without a Content-Type, send none: -H 'Content-Type:'"
+	}
+	return nil, f
+}
+
+// repeatable tells that the request may be made twice.
+func repeatable(d *upload.Upload) bool {
+	return remote.Idempotent(d.Method) || d.Outgoing.IdempotencyKey != "" || d.Outgoing.RepeatUnsafe
+}

@@ -1,0 +1,97 @@
+package webtest
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+)
+
+// Server is what all test servers have: an address on this machine, and TLS if wanted.
+type Server struct {
+	listener net.Listener
+	server   *http.Server
+	scheme   string
+	roots    *x509.CertPool
+	closed   chan struct{}
+	once     sync.Once
+	done     sync.WaitGroup
+}
+
+// StartFor starts a server that ends with a test.
+func StartFor[O any, S interface{ Close() }](tb testing.TB, opts O, start func(O) (S, error)) S {
+	tb.Helper()
+	s, err := start(opts)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(s.Close)
+	return s
+}
+
+// Listen begins to serve with server, where and how opts say.
+func (f *Server) Listen(server *http.Server, opts Options) error {
+	server.ErrorLog = log.New(io.Discard, "", 0)
+	server.ReadHeaderTimeout = time.Minute
+	server.Protocols = new(http.Protocols)
+	server.Protocols.SetHTTP1(true)
+	f.server, f.scheme, f.closed = server, "http", make(chan struct{})
+	if opts.TLS {
+		cert, leaf, err := certificate(opts.Cert)
+		if err != nil {
+			return err
+		}
+		f.scheme, f.roots = "https", x509.NewCertPool()
+		f.roots.AddCert(leaf)
+		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12}
+		server.Protocols.SetHTTP2(opts.HTTP2)
+	}
+	var err error
+	if f.listener, err = net.Listen("tcp", cmp.Or(opts.Addr, "127.0.0.1:0")); err != nil {
+		return err
+	}
+	f.done.Go(func() {
+		// Serve always ends with an error: that of Close.
+		if opts.TLS {
+			_ = server.ServeTLS(f.listener, "", "")
+			return
+		}
+		_ = server.Serve(f.listener)
+	})
+	return nil
+}
+
+// Close cuts all connections and stops serving.
+func (f *Server) Close() {
+	f.once.Do(func() {
+		close(f.closed)
+		_ = f.server.Close()
+	})
+	f.done.Wait()
+}
+
+// URL is the address of path, which begins with a slash.
+func (f *Server) URL(path string) string { return f.scheme + "://" + f.Addr() + path }
+
+// Addr is host:port.
+func (f *Server) Addr() string { return f.listener.Addr().String() }
+
+// RootCAs holds the server's authority, nil without TLS.
+func (f *Server) RootCAs() *x509.CertPool { return f.roots }
+
+// reset ends a connection with RST, so that bytes in flight may be lost.
+func reset(conn net.Conn) {
+	if c, ok := conn.(*tls.Conn); ok {
+		conn = c.NetConn()
+	}
+	if c, ok := conn.(*net.TCPConn); ok {
+		_ = c.SetLinger(0)
+	}
+	_ = conn.Close()
+}

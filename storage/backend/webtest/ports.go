@@ -1,0 +1,66 @@
+package webtest
+
+import (
+	"math/rand/v2"
+	"net"
+	"strconv"
+	"sync"
+)
+
+// Ports that a program may be told to listen on. They lie below those that Linux, macOS
+// and Windows give to whoever asks for any, so that no connection gets one of them by
+// chance while nobody listens there. Each test process has a range of its own: packages
+// are tested side by side.
+const (
+	firstPort = 20_000
+	lastPort  = 32_000
+	rangeSize = 400
+)
+
+var ports struct {
+	sync.Mutex
+	// held is the first port of the range. Whoever listens there has the range, until the process ends.
+	held net.Listener
+	next int
+}
+
+// FreeAddress returns an address of this machine for a program that cannot find one itself.
+// Nobody listens there, and it is not returned again soon.
+func FreeAddress() string { return local(FreePorts(1)) }
+
+// FreePorts returns the first of count ports in a row that nobody listens on.
+func FreePorts(count int) int {
+	ports.Lock()
+	defer ports.Unlock()
+	for ports.held == nil {
+		ports.next = firstPort + rand.IntN((lastPort-firstPort)/rangeSize)*rangeSize
+		ports.held, _ = net.Listen("tcp", local(ports.next)) // else another process has the range
+	}
+	held := ports.held.Addr().(*net.TCPAddr).Port
+	for free := 0; free < count; {
+		if ports.next++; ports.next >= held+rangeSize {
+			ports.next, free = held+1, 0
+		}
+		if isFree(local(ports.next)) {
+			free++
+		} else {
+			free = 0
+		}
+	}
+	return ports.next - count + 1
+}
+
+func isFree(address string) bool {
+	tcp, err := net.Listen("tcp", address)
+	if err != nil {
+		return false
+	}
+	defer tcp.Close()
+	udp, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return false
+	}
+	return udp.Close() == nil
+}
+
+func local(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

@@ -1,0 +1,28 @@
+package webtest_test
+
+import (
+	"net"
+	"strconv"
+	"testing"
+
+	"godwit/storage/backend/webtest"
+)
+
+// TestFreePorts asks for more ports than a process has, one of them taken.
+func TestFreePorts(t *testing.T) {
+	taken, err := net.Listen("tcp", webtest.FreeAddress())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	for range 20 {
+		first := webtest.FreePorts(50)
+		for port := first; port < first+50; port++ {
+			l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = l.Close()
+		}
+	}
+}

@@ -1,0 +1,12 @@
+package webtest
+
+import "net/netip"
+
+// Prefixes are blocks of addresses, for a policy.
+func Prefixes(all ...string) []netip.Prefix {
+	var p []netip.Prefix
+	for _, s := range all {
+		p = append(p, netip.MustParsePrefix(s))
+	}
+	return p
+}
