@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates the Go code beside the .proto files. Needs protoc and the two
+# Regenerates the Go code beside the .proto files and the OpenAPI document. Needs protoc and the two
 # plugins; versions are pinned so that the result does not depend on the machine.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -11,3 +11,6 @@ PATH=$bin:$PATH protoc -I . \
   --go_out=. --go_opt=module=godwit/protos \
   --connect-go_out=. --connect-go_opt=module=godwit/protos \
   godwit/v1/*.proto godwit/record/v1/*.proto godwit/cluster/v1/*.proto
+protoc -I . --include_imports --include_source_info -o "$bin/api.pb" godwit/v1/*.proto
+go run ../node/openapi/gen <"$bin/api.pb" >"$bin/openapi.yaml"
+cp "$bin/openapi.yaml" ../node/openapi/openapi.yaml

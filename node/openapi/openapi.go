@@ -1,5 +1,5 @@
-// Package openapi holds the description of the API for people and tools that
-// speak JSON over POST. A test compares it with the messages it describes.
+// Package openapi holds the OpenAPI document of the API, which protos/generate.sh makes from the
+// .proto files and the routes of package rest.
 package openapi
 
 import _ "embed"

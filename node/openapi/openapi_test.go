@@ -115,16 +115,20 @@ func checkMethod(t *testing.T, doc document, service protoreflect.ServiceDescrip
 func TestSchemasAreTheMessages(t *testing.T) {
 	doc := parse(t)
 	known := map[string]bool{"Failure": true}
-	for _, file := range files() {
-		for i := range file.Messages().Len() {
-			m := file.Messages().Get(i)
-			if m.Fields().Len() == 0 && m.Enums().Len() > 0 {
-				// It only gives an enumeration its own names.
+	var check func(protoreflect.MessageDescriptors)
+	check = func(messages protoreflect.MessageDescriptors) {
+		for i := range messages.Len() {
+			m := messages.Get(i)
+			if scopesEnum := m.Fields().Len() == 0 && m.Enums().Len() > 0; scopesEnum || m.IsMapEntry() {
 				continue
 			}
 			known[string(m.Name())] = true
 			checkMessage(t, doc, m)
+			check(m.Messages())
 		}
+	}
+	for _, file := range files() {
+		check(file.Messages())
 	}
 	for name := range doc.Components.Schemas {
 		if !known[name] {

@@ -492,7 +492,7 @@ type Transfer struct {
 	Destination  *Endpoint              `protobuf:"bytes,6,opt,name=destination,proto3" json:"destination,omitempty"`
 	// Further URLs of the same content, tried in order.
 	Mirrors []*Endpoint `protobuf:"bytes,7,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
-	// GET when empty.
+	// When empty GET; for an upload PUT, or POST for a form and the protocol post.
 	Method string `protobuf:"bytes,8,opt,name=method,proto3" json:"method,omitempty"`
 	// Input only: never shown again.
 	Headers []*Header `protobuf:"bytes,9,rep,name=headers,proto3" json:"headers,omitempty"`
@@ -576,9 +576,9 @@ type Transfer struct {
 	// or s3://bucket/key. They are used if the source has the same last 64 KiB of them.
 	// The destination itself is then replaced by the whole content.
 	ContinueFrom *Endpoint `protobuf:"bytes,49,opt,name=continue_from,json=continueFrom,proto3" json:"continue_from,omitempty"`
-	// What a result in S3 is stored with: Content-Type, Cache-Control and their like,
-	// x-amz-storage-class, x-amz-server-side-encryption, x-amz-acl, x-amz-tagging,
-	// x-amz-meta-NAME, and more. Not in answers.
+	// Input only: the headers of a result in S3, such as Content-Type, Cache-Control,
+	// x-amz-storage-class, x-amz-server-side-encryption, x-amz-acl, x-amz-tagging and
+	// x-amz-meta-NAME.
 	ObjectHeaders []*Header `protobuf:"bytes,50,rep,name=object_headers,json=objectHeaders,proto3" json:"object_headers,omitempty"`
 	// Output only: why a paused transfer must wait that goes on by itself, such as for a
 	// link; when is its retry_time.
@@ -1193,9 +1193,10 @@ type Upload struct {
 	// The source was spooled (see SpoolSource) and is removed when it was sent or
 	// the transfer was canceled, at the latest with the transfer.
 	Spooled bool `protobuf:"varint,8,opt,name=spooled,proto3" json:"spooled,omitempty"`
-	// Output only: the protocol in use and why.
+	// Output only: the protocol in use.
 	ChosenProtocol string `protobuf:"bytes,9,opt,name=chosen_protocol,json=chosenProtocol,proto3" json:"chosen_protocol,omitempty"`
-	ChosenReason   string `protobuf:"bytes,10,opt,name=chosen_reason,json=chosenReason,proto3" json:"chosen_reason,omitempty"`
+	// Output only: why the protocol was chosen.
+	ChosenReason string `protobuf:"bytes,10,opt,name=chosen_reason,json=chosenReason,proto3" json:"chosen_reason,omitempty"`
 	// Output only: a request was repeated that may have been carried out.
 	MaybeDuplicate bool `protobuf:"varint,11,opt,name=maybe_duplicate,json=maybeDuplicate,proto3" json:"maybe_duplicate,omitempty"`
 	// Output only: when the server forgets an upload that is not finished.
@@ -1424,9 +1425,10 @@ func (x *Form) GetParts() []*FormPart {
 type FormPart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Needed for form-data.
-	Name     string    `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	FileName string    `protobuf:"bytes,2,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
-	Headers  []*Header `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
+	Name     string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	FileName string `protobuf:"bytes,2,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
+	// Input only: never shown again.
+	Headers []*Header `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
 	// Input only.
 	Text string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	// file:///abs/path or s3://bucket/key, in place of text.
@@ -1682,7 +1684,7 @@ type Webhook struct {
 	// Input only: "whsec_" and base64 of 24 to 64 bytes. When empty one is made,
 	// and shown once, in the answer to the call that made it.
 	Secret string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
-	// Sent with every delivery, such as Authorization.
+	// Input only: sent with every delivery, such as Authorization.
 	Headers []*Header `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
 	// CLOUDEVENTS when unspecified; then a receiver that answers 415 is sent JSON.
 	Format *Webhook_Format `protobuf:"varint,4,opt,name=format,proto3,enum=godwit.v1.Webhook_Format,oneof" json:"format,omitempty"`

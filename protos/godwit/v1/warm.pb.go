@@ -109,26 +109,30 @@ type WarmSet struct {
 	// How many versions of each item are kept; 1 when 0. Each of several has a name of its
 	// own, which begins with the time of its run.
 	Keep int32 `protobuf:"varint,9,opt,name=keep,proto3" json:"keep,omitempty"`
-	// A run is under way.
+	// Output only: a run is in progress.
 	Running bool `protobuf:"varint,10,opt,name=running,proto3" json:"running,omitempty"`
-	// Id of the last run, and of its completion group if it has one.
-	Run        string                 `protobuf:"bytes,11,opt,name=run,proto3" json:"run,omitempty"`
+	// Output only: the id of the last run, and of its completion group if it has one.
+	Run string `protobuf:"bytes,11,opt,name=run,proto3" json:"run,omitempty"`
+	// Output only.
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	RunTime    *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
-	// When the last run began in which nothing failed.
+	// Output only: when the last run began.
+	RunTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
+	// Output only: when the last run without failures began.
 	SuccessTime *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=success_time,json=successTime,proto3" json:"success_time,omitempty"`
+	// Output only.
 	NextRunTime *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=next_run_time,json=nextRunTime,proto3" json:"next_run_time,omitempty"`
-	// Why the last run has failed as a whole, such as a list that cannot be read. What was
-	// known of the items stays.
+	// Output only: why the last run failed as a whole, such as a list that cannot be read.
+	// The items stay as they were.
 	Error *Error `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
-	// By outcome, in lower case; "pending" are those that are looked at or downloaded.
+	// Output only: items by outcome, in lower case; "pending" items are being checked or
+	// downloaded.
 	Counts map[string]int32 `protobuf:"bytes,17,rep,name=counts,proto3" json:"counts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// How many the list has beyond max_items.
+	// Output only: the number of entries beyond max_items.
 	LeftOut int32 `protobuf:"varint,18,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	// Absent in lists.
+	// Output only; absent in lists.
 	Items []*WarmItem `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
-	// The fields of the list that the last run did not use, such as a checksum of an
-	// unsupported algorithm.
+	// Output only: the fields of the list that the last run did not use, such as a checksum
+	// of an unsupported algorithm.
 	ListWarnings  []string `protobuf:"bytes,20,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1,0 +1,29 @@
+package rest
+
+import "godwit/protos/godwit/v1/godwitv1connect"
+
+// Route describes a GET route for the OpenAPI document.
+type Route struct {
+	// Path may hold one field of the request in braces.
+	Path string
+	// Procedure is the method of the API that the route calls.
+	Procedure string
+	// Watch says what the route sends with the parameter watch; "" if it cannot be watched.
+	Watch string
+}
+
+var watchDescriptions = map[string]string{
+	godwitv1connect.TransferServiceGetSummaryProcedure: `{"summary":…} whenever the numbers change`,
+	godwitv1connect.TransferServiceListTransfersProcedure: `{"summary":…} as /v1/summary does, {"page":…} when the page has other transfers ` +
+		`than before, and {"transfer":…} when a transfer on the page has changed`,
+	godwitv1connect.TransferServiceGetTransferProcedure: "WatchTransfersResponse whenever the transfer changes, until the transfer has ended",
+}
+
+// Routes returns the routes that call a method of the API.
+func Routes() []Route {
+	all := make([]Route, len(routes))
+	for i, r := range routes {
+		all[i] = Route{Path: r.path, Procedure: r.procedure, Watch: watchDescriptions[r.procedure]}
+	}
+	return all
+}
