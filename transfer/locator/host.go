@@ -35,7 +35,7 @@ func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error
 	if !ok {
 		return "", errcode.Invalid(errcode.URLHost, field, "the URL's port is not a number from 1 to 65535")
 	}
-	if n == DefaultPort(scheme) {
+	if n == SchemeNamed(scheme).Port {
 		return host, nil
 	}
 	return host + ":" + strconv.Itoa(n), nil

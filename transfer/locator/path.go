@@ -18,8 +18,8 @@ const (
 	maxDepth = 255
 )
 
-// cleanPath returns an absolute path without empty and "." components. Paths
-// that climb, relative ones and those of other systems are path.escape; names
+// cleanPath returns an absolute path without empty and "." components; the path of a folder keeps
+// its final slash. Paths that climb, relative paths and those of other systems are path.escape; names
 // that no file can have are path.invalid.
 func cleanPath(raw, field string) (string, *errcode.Error) {
 	if !strings.HasPrefix(raw, "/") {
@@ -31,9 +31,6 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 	if len(raw) > maxPath {
 		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d bytes", maxPath)
 	}
-	if strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.") {
-		return "", errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
-	}
 	clean := path.Clean(raw)
 	names := strings.Split(clean[1:], "/")
 	if len(names) > maxDepth {
@@ -43,6 +40,9 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 		if why := nameTrouble(name); why != "" {
 			return "", errcode.Invalid(errcode.PathInvalid, field, "a component of the path %s", why)
 		}
+	}
+	if clean != "/" && (strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")) {
+		clean += "/"
 	}
 	return clean, nil
 }

@@ -17,7 +17,7 @@ func RedactURL(raw string) string {
 	if !found || !chars.Only(scheme, "+.-") {
 		return redacted
 	}
-	if scheme == "file" {
+	if SchemeNamed(scheme).IsLocal() {
 		return chars.Printable(raw)
 	}
 	authority, target := cutAuthority(rest)
@@ -42,8 +42,8 @@ func RedactURL(raw string) string {
 // ShownLocation is [RedactURL] for either end of a transfer. The key of an object is
 // literal: a question mark belongs to its name.
 func ShownLocation(raw string) string {
-	if key, found := strings.CutPrefix(raw, s3Scheme); found {
-		return s3Scheme + chars.Printable(key)
+	if SchemeOf(raw).HasBuckets() {
+		return chars.Printable(raw)
 	}
 	return RedactURL(raw)
 }

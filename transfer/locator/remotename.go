@@ -13,13 +13,16 @@ const fallbackName = "download"
 // RemoteName returns a file name for a URL: the last segment of its path, or "download". The
 // result is that of [SafeName].
 func RemoteName(rawURL string) string {
-	if InStore(rawURL) {
+	scheme := SchemeOf(rawURL)
+	if path, ok := FilePath(rawURL); ok {
+		return SafeName(path)
+	} else if scheme.HasBuckets() {
 		return SafeName(rawURL)
 	}
-	scheme, rest, found := strings.Cut(rawURL, "://")
-	if OnFileServer(rawURL) {
+	_, rest, found := strings.Cut(rawURL, "://")
+	if scheme.ServesFiles() {
 		_, path, _ := strings.Cut(rest, "/")
-		rest = "/" + pathOnServer(strings.ToLower(scheme), path)
+		rest = "/" + pathOnServer(scheme, path)
 	}
 	if !found {
 		rest = rawURL
@@ -104,5 +107,5 @@ func Nameless(rawURL string) bool {
 	if found {
 		return slices.Contains(programs, extension)
 	}
-	return slices.Contains(generic, stem) || strings.Contains(rawURL, "?") && !OnFileServer(rawURL)
+	return slices.Contains(generic, stem) || strings.Contains(rawURL, "?") && !SchemeOf(rawURL).ServesFiles()
 }

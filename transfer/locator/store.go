@@ -1,29 +1,13 @@
 package locator
 
-import (
-	"strings"
+// InStore is [Scheme.IsStore].
+func InStore(url string) bool { return SchemeOf(url).IsStore() }
 
-	"godwit/transfer/errcode"
-)
+// IsObject is [Scheme.HasBuckets].
+func IsObject(url string) bool { return SchemeOf(url).HasBuckets() }
 
-// InStore reports whether a URL names something in a store: file:// or s3://.
-func InStore(url string) bool {
-	scheme, _, found := strings.Cut(url, "://")
-	return found && (strings.EqualFold(scheme, "file") || strings.EqualFold(scheme, "s3"))
-}
+// OnFileServer is [Scheme.ServesFiles].
+func OnFileServer(url string) bool { return SchemeOf(url).ServesFiles() }
 
-// NormalizeSource is [NormalizeRemote] for the source of a download, which may also be
-// what [ParseLocation] reads.
-func NormalizeSource(raw, field string) (string, *errcode.Error) {
-	if !InStore(raw) {
-		return NormalizeRemote(raw, field)
-	}
-	place, err := ParseLocation(raw, field)
-	if err != nil {
-		return "", err
-	}
-	return place.String(), nil
-}
-
-// IsObject reports whether a URL names an object: s3://.
-func IsObject(url string) bool { return InStore(url) && !strings.EqualFold(url[:4], "file") }
+// DefaultPort returns the default port of a scheme, 0 for an unknown one.
+func DefaultPort(scheme string) int { return SchemeNamed(scheme).Port }

@@ -1,7 +1,6 @@
 package locator
 
 import (
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -21,11 +20,11 @@ const maxURL = 8 << 10
 // It fails with url.empty, url.too_long, url.invalid, url.scheme, url.userinfo
 // or url.host.
 func NormalizeURL(raw, field string) (string, *errcode.Error) {
-	return normalizeURL(raw, field, "http", "https")
+	return normalizeURL(raw, field, Scheme.TakesHTTPOptions)
 }
 
-// normalizeURL takes URLs of some schemes.
-func normalizeURL(raw, field string, schemes ...string) (string, *errcode.Error) {
+// normalizeURL normalizes a URL with a host, if its scheme is allowed.
+func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcode.Error) {
 	if strings.TrimSpace(raw) == "" {
 		return "", errcode.Invalid(errcode.URLEmpty, field, "a URL is needed")
 	}
@@ -35,7 +34,7 @@ func normalizeURL(raw, field string, schemes ...string) (string, *errcode.Error)
 	if err := checkURLBytes(raw, field); err != nil {
 		return "", err
 	}
-	scheme, rest, err := cutScheme(raw, field, schemes)
+	scheme, rest, err := cutScheme(raw, field, allowed)
 	if err != nil {
 		return "", err
 	}
@@ -80,11 +79,11 @@ func checkURLBytes(raw, field string) *errcode.Error {
 }
 
 // cutScheme splits off "http://" or another scheme that is allowed. Nothing is guessed.
-func cutScheme(raw, field string, schemes []string) (scheme, rest string, err *errcode.Error) {
+func cutScheme(raw, field string, allowed func(Scheme) bool) (scheme, rest string, err *errcode.Error) {
 	name, rest, found := strings.Cut(raw, ":")
 	scheme = strings.ToLower(name)
-	if !found || !slices.Contains(schemes, scheme) {
-		return "", "", errcode.Invalid(errcode.URLScheme, field, "the URL must begin with http:// or https://")
+	if !found || !allowed(SchemeNamed(scheme)) {
+		return "", "", errcode.Invalid(errcode.URLScheme, field, "the URL must begin with %s", Prefixes(allowed))
 	}
 	if !strings.HasPrefix(rest, "//") {
 		return "", "", errcode.Invalid(errcode.URLInvalid, field, "two slashes must follow %s:", scheme)

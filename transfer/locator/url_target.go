@@ -1,7 +1,6 @@
 package locator
 
 import (
-	"net/url"
 	"regexp"
 	"strings"
 
@@ -12,8 +11,8 @@ import (
 // have a fragment, which nobody is sent; of a target it may be the rest of the name,
 // and without it another file would be replaced.
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
-	if OnFileServer(raw) {
-		if !strings.HasPrefix(strings.ToLower(raw), "sftp:") {
+	if scheme := SchemeOf(raw); scheme.ServesFiles() {
+		if scheme.Writes == ReadOnly {
 			return "", errcode.Invalid(errcode.URLScheme, field, "uploads go to web servers, SFTP servers and S3, not to FTP servers")
 		}
 		return normalizeFile(raw, field)
@@ -58,17 +57,4 @@ func WithFragment(canonical, raw string) string {
 		return canonical + "#" + fragment
 	}
 	return canonical
-}
-
-// BelowURL returns the URL of a name below a folder, with the folder's query.
-func BelowURL(folder, name string) string {
-	segments := strings.Split(name, "/")
-	for i := range segments {
-		segments[i] = url.PathEscape(segments[i])
-	}
-	path, query, found := strings.Cut(folder, "?")
-	if found {
-		query = "?" + query
-	}
-	return path + strings.Join(segments, "/") + query
 }

@@ -244,7 +244,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if e != nil {
 		return e
 	}
-	if name := t.GetUpload().GetName(); name != path.Base(source.Key) {
+	if name := t.GetUpload().GetName(); name != path.Base(source.Path) {
 		url += name
 	}
 	t.Id = request.DeriveID(source.String(), url)

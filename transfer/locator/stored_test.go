@@ -125,11 +125,11 @@ func FuzzParseLocation(f *testing.F) {
 		if again, err := ParseLocation(got.String(), "destination"); err != nil || again != got {
 			t.Fatalf("%q becomes %q, which becomes %q (%v)", raw, got, again, err)
 		}
-		if got.Bucket == "" && (!path.IsAbs(got.Key) || path.Clean(got.Key) != got.Key || !filepath.IsLocal(got.Key[1:])) {
-			t.Fatalf("%q gives path %q", raw, got.Key)
+		if got.Host == "" && (!path.IsAbs(got.Path) || path.Clean(got.Path) != got.Path || !filepath.IsLocal(got.Path[1:])) {
+			t.Fatalf("%q gives path %q", raw, got.Path)
 		}
-		if got.Bucket != "" && KeyUnder(got.Key, ReservedPrefix) {
-			t.Fatalf("%q gives key %q", raw, got.Key)
+		if got.Host != "" && KeyUnder(got.Path, ReservedPrefix) {
+			t.Fatalf("%q gives key %q", raw, got.Path)
 		}
 	})
 }
@@ -194,7 +194,7 @@ func FuzzRemoteName(f *testing.F) {
 		if !filepath.IsLocal(name) || strings.ContainsFunc(name, separator) || strings.HasPrefix(name, ".") || len(name) > maxName {
 			t.Fatalf("%q gives %q", segment, name)
 		}
-		if got, err := ParseLocation("file:///d/"+name, "destination"); err != nil || got.Key != "/d/"+name {
+		if got, err := ParseLocation("file:///d/"+name, "destination"); err != nil || got.Path != "/d/"+name {
 			t.Fatalf("%q gives %q, which is refused: %v", segment, name, err)
 		}
 	})

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The schemes of destinations.
+// The beginnings of URLs that are made from the names within a store.
 const (
 	fileScheme = "file://"
 	s3Scheme   = "s3://"
@@ -23,54 +23,74 @@ const MaxKey = 1024
 // ReservedPrefix is where records lie in a bucket unless configured otherwise.
 const ReservedPrefix = "_godwit/"
 
-// Location is a parsed destination.
-type Location struct {
-	// Bucket is empty for a file.
-	Bucket string
-	// Key is the object's key, or the absolute path of the file.
-	Key string
-}
+// FileURL returns the URL of an absolute path.
+func FileURL(path string) string { return fileScheme + escapeLocal(path) }
 
-// Name returns the object's name within its store.
-func (l Location) Name() string {
-	if l.Bucket == "" {
-		return l.Key
+// FilePath returns the path of a file:// URL, and false for any other URL.
+func FilePath(url string) (string, bool) {
+	if !SchemeOf(url).IsLocal() {
+		return "", false
 	}
-	return l.Bucket + "/" + l.Key
+	return unescapeLocal(url[len(fileScheme):]), true
 }
 
-// String returns the canonical destination.
-func (l Location) String() string {
-	if l.Bucket == "" {
-		return fileScheme + l.Key
+func escapeLocal(path string) string { return path }
+
+func unescapeLocal(path string) string { return path }
+
+// ObjectURL returns the URL of "bucket/key".
+func ObjectURL(name string) string { return s3Scheme + name }
+
+// ObjectName returns "bucket/key" of an object's URL, and false for any other URL.
+func ObjectName(url string) (string, bool) {
+	if !SchemeOf(url).HasBuckets() {
+		return "", false
 	}
-	return s3Scheme + l.Name()
+	_, name, _ := strings.Cut(url, "://")
+	return name, true
 }
 
-// ParseLocation reads file:///absolute/path or s3://bucket/key. What follows
-// the two slashes is taken literally: no escapes, no wildcards, no variables.
-// A path comes back clean. Errors name the field and carry dest.invalid or one
-// of path.escape, path.invalid, bucket.invalid, key.invalid and key.reserved.
+// ParseLocation is [Parse] for one local file or one object: file:///absolute/path or
+// s3://bucket/key. Errors carry dest.invalid or one of path.escape, path.invalid, bucket.invalid,
+// key.invalid and key.reserved.
 func ParseLocation(raw, field string) (Location, *errcode.Error) {
-	scheme, rest, found := strings.Cut(raw, "://")
-	switch {
-	case found && strings.EqualFold(scheme, "file"):
-		p, err := cleanPath(rest, field)
-		return Location{Key: p}, err
-	case found && strings.EqualFold(scheme, "s3"):
-		return parseS3(rest, field)
+	if !SchemeOf(raw).IsStore() {
+		return Location{}, errcode.Invalid(errcode.DestInvalid, field, "it must be file:///absolute/path or s3://bucket/key")
 	}
-	return Location{}, errcode.Invalid(errcode.DestInvalid, field, "it must be file:///absolute/path or s3://bucket/key")
+	l, err := Parse(raw, field)
+	switch {
+	case err != nil || !l.IsFolder():
+		return l, err
+	case l.Scheme.IsLocal():
+		return Location{}, errcode.Invalid(errcode.PathInvalid, field, "the path names a folder; add a file name")
+	case l.Path == "":
+		return Location{}, keyLength(field)
+	}
+	return l, nil // a key may end in a slash
 }
 
-func parseS3(rest, field string) (Location, *errcode.Error) {
+func keyLength(field string) *errcode.Error {
+	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
+}
+
+// parseLocal parses what follows file://.
+func parseLocal(scheme Scheme, rest, field string) (Location, *errcode.Error) {
+	path, err := cleanPath(unescapeLocal(rest), field)
+	if err != nil {
+		return Location{}, err
+	}
+	return Location{Scheme: scheme, Path: path, url: FileURL(path)}, nil
+}
+
+// parseBucket parses "bucket/key". The key is literal: it has no escapes, wildcards or variables.
+func parseBucket(scheme Scheme, rest, field string) (Location, *errcode.Error) {
 	bucket, key, _ := strings.Cut(rest, "/")
 	if !validBucket(bucket) {
 		return Location{}, errcode.Invalid(errcode.Bucket, field,
 			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and no IP address")
 	}
-	if key == "" || len(key) > MaxKey {
-		return Location{}, errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
+	if len(key) > MaxKey {
+		return Location{}, keyLength(field)
 	}
 	if !utf8.ValidString(key) || strings.ContainsFunc(key, chars.Unprintable) {
 		return Location{}, errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
@@ -78,7 +98,7 @@ func parseS3(rest, field string) (Location, *errcode.Error) {
 	if KeyUnder(key, ReservedPrefix) {
 		return Location{}, errcode.Invalid(errcode.KeyReserved, field, "keys under %s are godwit's own", ReservedPrefix)
 	}
-	return Location{Bucket: bucket, Key: key}, nil
+	return Location{Scheme: scheme, Host: bucket, Path: key, url: scheme.Name + "://" + bucket + "/" + key}, nil
 }
 
 // validBucket follows the general purpose bucket naming rules of Amazon S3.

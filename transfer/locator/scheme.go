@@ -1,0 +1,169 @@
+package locator
+
+import (
+	"slices"
+	"strings"
+)
+
+// schemes is the table of all schemes. No other code compares the scheme of a place: it asks
+// [SchemeOf] what the place can do.
+var schemes = []Scheme{
+	{Name: "file", Kind: Local, Writes: InParts, Lists: true, Removes: true},
+	{Name: "s3", Kind: Bucket, Writes: InParts, Lists: true, Removes: true},
+	{Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true},
+	{Name: "https", Kind: Web, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true},
+	{Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 8},
+	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Lists: true, Removes: true, Connections: 3, typeCode: true},
+}
+
+// aliases are other spellings of schemes. An alias without a port means the PlainPort.
+var aliases = map[string]string{"ftpes": "ftps"}
+
+// Scheme says how the URLs of a scheme are parsed and what their places can do. The zero Scheme is
+// that of an unknown scheme, and can do nothing.
+type Scheme struct {
+	// Name is in lower case, without "://".
+	Name string
+	Kind Kind
+
+	// Port is the default port. PlainPort is where a connection may begin without TLS and switch to
+	// it; 0 if there is no such port.
+	Port, PlainPort int
+	// Over is "http" or "https" if the server is reached with HTTP requests, so that headers, cookies,
+	// redirects and status codes apply.
+	Over string
+	// TLS means that the server is verified by its certificate.
+	TLS bool
+	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
+	SSH bool
+	// Proxy is the setting that applies unless there is a proxy for everything.
+	Proxy Proxy
+	// Connections is the automatic limit for connections to one file where they are expensive: a login
+	// to SSH takes long, and FTP servers allow few connections per client and lose data in flight when
+	// a range ends early. 0 means no such limit.
+	Connections int
+
+	Writes WriteMode
+	// InPlace means that a file can be written under its final name, on request.
+	InPlace bool
+	// Lists and Removes mean that folders can be listed, and files removed.
+	Lists, Removes bool
+
+	// typeCode means that a path may end in ";type=i" (RFC 1738).
+	typeCode bool
+}
+
+// Kind is a kind of place. It decides how a URL is parsed.
+type Kind int
+
+// The kinds of places.
+const (
+	// Local is the file system of a node. A URL has an absolute path and no host.
+	Local Kind = iota + 1
+	// Bucket is an object store. A URL has a bucket and a literal key.
+	Bucket
+	// Web is a web server. A URL has a path and a query, which only the server understands.
+	Web
+	// FileServer is a server with files in folders. A URL has a percent-encoded path and no query.
+	FileServer
+)
+
+// WriteMode is how content is written to a place.
+type WriteMode int
+
+// The ways of writing.
+const (
+	// ReadOnly places cannot be destinations.
+	ReadOnly WriteMode = iota
+	// InParts is for places that take parts in any order.
+	InParts
+	// AsStream is for places that take bytes in order, from the offset that the server reports.
+	AsStream
+)
+
+// Proxy names one of the proxy settings of a transfer.
+type Proxy int
+
+// The proxy settings.
+const (
+	NoProxy Proxy = iota
+	HTTPProxy
+	HTTPSProxy
+	FTPProxy
+	SFTPProxy
+)
+
+// Schemes returns all schemes.
+func Schemes() []Scheme { return slices.Clone(schemes) }
+
+// SchemeNamed returns the scheme with a name or an alias, in any case.
+func SchemeNamed(name string) Scheme {
+	name = strings.ToLower(name)
+	if canonical, ok := aliases[name]; ok {
+		name = canonical
+	}
+	for i := range schemes {
+		if schemes[i].Name == name {
+			return schemes[i]
+		}
+	}
+	return Scheme{}
+}
+
+// SchemeOf returns the scheme of a URL, which need not be valid or canonical.
+func SchemeOf(url string) Scheme {
+	if name, _, found := strings.Cut(url, "://"); found {
+		return SchemeNamed(name)
+	}
+	return Scheme{}
+}
+
+// Known reports whether the scheme is in the table.
+func (s Scheme) Known() bool { return s.Kind != 0 }
+
+// IsLocal reports whether places are files of the node, to which file roots apply.
+func (s Scheme) IsLocal() bool { return s.Kind == Local }
+
+// HasBuckets reports whether places are objects, which have headers and no real folders.
+func (s Scheme) HasBuckets() bool { return s.Kind == Bucket }
+
+// IsStore reports whether places are reached through a store of the node, to which the login and the
+// network options of a transfer do not apply.
+func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
+
+// HasHost reports whether URLs name a server, to which a login, network options and the egress rules
+// apply.
+func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
+
+// TakesHTTPOptions reports whether the user shapes the requests: with a query, a method, a body, a
+// form or an upload protocol. The server decides what they mean, and may respond with a web page.
+func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
+
+// ServesFiles reports whether places are files on a server: a URL is nothing but a name, and godwit
+// decides whether an existing file is replaced.
+func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
+
+// OverHTTP reports whether servers are reached with HTTP requests.
+func (s Scheme) OverHTTP() bool { return s.Over != "" }
+
+// ReadsUnchecked reports whether a server sends content without saying which version it is, so that
+// size and time must be compared before and after reading.
+func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
+
+// UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
+func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
+
+// Prefixes lists the schemes that have a capability for a message: "http://, https:// or sftp://".
+func Prefixes(has func(Scheme) bool) string {
+	var names []string
+	for _, s := range schemes {
+		if has(s) {
+			names = append(names, s.Name+"://")
+		}
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " or " + names[last]
+	}
+	return strings.Join(names, "")
+}
