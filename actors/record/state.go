@@ -210,6 +210,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Direction: request.Direction(b.GetDirection()),
 		Source:    secret.GetSource(), Mirrors: slices.Clone(secret.GetMirrors()),
 		Headers: decodeHeaders(secret.GetHeaders()), Network: decodeNetwork(secret.GetNetwork()), Body: secret.GetBody(),
+		SourceHeaders: decodeHeaders(secret.GetSourceHeaders()), SourceNetwork: decodeNetwork(secret.GetSourceNetwork()),
 		Destination: b.GetDestination(), Method: b.GetMethod(),
 		SHA256: b.GetSha256(), WantSHA256: b.GetWantSha256(), RemoteTime: b.GetRemoteTime(), RandomAccess: b.GetRandomAccess(), NoShare: b.GetNoShare(),
 		Size:     content.UnknownSize,

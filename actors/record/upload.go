@@ -35,6 +35,7 @@ func secretOfSpec(s *request.Spec) *recordpb.Secret {
 		Source: s.Source, Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
 		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Network),
 		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
+		SourceHeaders: encodeHeaders(s.SourceHeaders), SourceNetwork: encodeNetwork(s.SourceNetwork),
 	}
 	if s.Direction == request.Upload {
 		out.Destination = s.Destination

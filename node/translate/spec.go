@@ -29,23 +29,18 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	if e := expressible(m); e != nil {
 		return request.Spec{}, e
 	}
-	network, e := toNetwork(m.GetNetwork())
-	if e != nil {
-		return request.Spec{}, WithField(e, "transfer.")
-	}
 	spec := request.Spec{
-		ID:          m.GetId(),
-		Direction:   request.Direction(Word(m.GetDirection(), string(request.Download))),
-		Source:      m.GetSource().GetUrl(),
-		Destination: m.GetDestination().GetUrl(),
-		Method:      m.GetMethod(),
-		Headers:     toHeaders(m.GetHeaders()), ObjectHeaders: toHeaders(m.GetObjectHeaders()),
-		Network:    network,
-		Body:       m.GetBody(),
-		SHA256:     m.GetChecksums().GetSha256(),
-		Declared:   toDeclared(m.GetChecksums()),
-		WantSHA256: m.GetDigest() != "",
-		RemoteTime: m.GetRemoteTime(), RandomAccess: m.GetRandomAccess(), WhileAttached: m.GetWhileAttached(),
+		ID:            m.GetId(),
+		Direction:     directionOf(m),
+		Source:        m.GetSource().GetUrl(),
+		Destination:   m.GetDestination().GetUrl(),
+		Method:        m.GetMethod(),
+		ObjectHeaders: toHeaders(m.GetObjectHeaders()),
+		Body:          m.GetBody(),
+		SHA256:        m.GetChecksums().GetSha256(),
+		Declared:      toDeclared(m.GetChecksums()),
+		WantSHA256:    m.GetDigest() != "",
+		RemoteTime:    m.GetRemoteTime(), RandomAccess: m.GetRandomAccess(), WhileAttached: m.GetWhileAttached(),
 		NoShare:     m.GetNoShare(),
 		Size:        content.UnknownSize,
 		IfExists:    request.IfExists(Word(m.GetIfExists(), string(request.IfExistsFail))),
@@ -77,6 +72,9 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	}
 	for _, status := range m.GetRecoverableStatuses() {
 		spec.Recoverable = append(spec.Recoverable, int(status))
+	}
+	if e := readEnds(m, &spec); e != nil {
+		return request.Spec{}, e
 	}
 	return spec, nil
 }

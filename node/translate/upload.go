@@ -19,7 +19,7 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	if m.GetUpload() == nil {
 		return nil
 	}
-	if m.GetDirection() != pb.Transfer_UPLOAD {
+	if directionOf(m) != request.Upload {
 		return unsupported("upload", "it belongs to transfers whose direction is UPLOAD")
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {

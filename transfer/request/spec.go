@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Direction is the direction of a transfer, seen from the storage.
+// Direction is how a transfer writes: a download stores parts in a file or an S3 object, and an
+// upload sends a stream to a server. It follows from the destination; see [DirectionTo].
 type Direction string
 
 // The directions.
@@ -53,8 +54,7 @@ type Spec struct {
 	ID        string
 	Direction Direction
 	// Source is the canonical URL to fetch; Mirrors are further URLs of the
-	// same content, tried in order. The source of an upload is file:///abs/path
-	// or s3://bucket/key, or "" for a form.
+	// same content, tried in order. The source of a form is "".
 	Source  string
 	Mirrors []string
 	// Destination is file:///abs/path or s3://bucket/key; of an upload, a
@@ -62,10 +62,14 @@ type Spec struct {
 	Destination string
 	// Method is the HTTP method. When empty it is GET, of an upload PUT, or POST
 	// for a form and remote.ProtocolPost.
-	Method  string
+	Method string
+	// Headers and Network are for the server of [Spec.RemoteURL].
 	Headers []remote.Header
 	Network remote.Network
-	Body    []byte
+	// SourceHeaders and SourceNetwork are for the source of a copy between two servers.
+	SourceHeaders []remote.Header
+	SourceNetwork remote.Network
+	Body          []byte
 	// ContinueFrom is where another program has left the first bytes of the content:
 	// file:// or s3://, or "". It may be the destination, which is then replaced.
 	ContinueFrom string

@@ -482,7 +482,7 @@ type Transfer struct {
 	// 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit. Made by the
 	// server when empty.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// DOWNLOAD when unspecified.
+	// When unspecified, DOWNLOAD if the destination is a file or an S3 object, otherwise UPLOAD.
 	Direction Transfer_Direction `protobuf:"varint,2,opt,name=direction,proto3,enum=godwit.v1.Transfer_Direction" json:"direction,omitempty"`
 	// Output only.
 	Status Transfer_Status `protobuf:"varint,3,opt,name=status,proto3,enum=godwit.v1.Transfer_Status" json:"status,omitempty"`
@@ -494,7 +494,7 @@ type Transfer struct {
 	Mirrors []*Endpoint `protobuf:"bytes,7,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
 	// When empty GET; for an upload PUT, or POST for a form and the protocol post.
 	Method string `protobuf:"bytes,8,opt,name=method,proto3" json:"method,omitempty"`
-	// Input only: never shown again.
+	// Input only: short for the headers of the only end that is on a server.
 	Headers []*Header `protobuf:"bytes,9,rep,name=headers,proto3" json:"headers,omitempty"`
 	// Input only, at most 1 MiB.
 	Body []byte `protobuf:"bytes,10,opt,name=body,proto3" json:"body,omitempty"`
@@ -567,7 +567,7 @@ type Transfer struct {
 	Notifications []*Notification `protobuf:"bytes,45,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// How an upload is sent; absent for downloads.
 	Upload *Upload `protobuf:"bytes,46,opt,name=upload,proto3" json:"upload,omitempty"`
-	// Input only: never shown again.
+	// Input only: short for the network of the only end that is on a server.
 	Network *Network `protobuf:"bytes,47,opt,name=network,proto3" json:"network,omitempty"`
 	// The result gets the time at which the server says that the content was last
 	// modified, where its store can keep it.
@@ -1210,7 +1210,7 @@ type Upload struct {
 	// Other servers, such as https://upload.example.com, to which the server may
 	// send the content and the headers on.
 	AllowedHosts []string `protobuf:"bytes,15,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
-	// Writes to an SFTP server under the final name, without a temporary file.
+	// Writes to a file server under the final name, without a temporary file.
 	Inplace       bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1963,10 +1963,13 @@ func (*ExistsPolicy) Descriptor() ([]byte, []int) {
 // Endpoint is one end of a transfer.
 type Endpoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Source of a download and destination of an upload: http(s) and others. Destination
-	// of a download and source of an upload: file:///abs/path or s3://bucket/key. A query
-	// is never shown again.
-	Url           string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	// file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
+	Url string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
+	// Input only: the headers for the server of this source or destination. A login is an
+	// Authorization header. They are never sent to the other end.
+	Headers []*Header `protobuf:"bytes,2,rep,name=headers,proto3" json:"headers,omitempty"`
+	// Input only: how the server of this source or destination is reached.
+	Network       *Network `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2006,6 +2009,20 @@ func (x *Endpoint) GetUrl() string {
 		return x.Url
 	}
 	return ""
+}
+
+func (x *Endpoint) GetHeaders() []*Header {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
+func (x *Endpoint) GetNetwork() *Network {
+	if x != nil {
+		return x.Network
+	}
+	return nil
 }
 
 type Header struct {
@@ -4812,9 +4829,11 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04FAIL\x10\x01\x12\r\n" +
 	"\tOVERWRITE\x10\x02\x12\b\n" +
-	"\x04SKIP\x10\x03\"\x1c\n" +
+	"\x04SKIP\x10\x03\"w\n" +
 	"\bEndpoint\x12\x10\n" +
-	"\x03url\x18\x01 \x01(\tR\x03url\"2\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x12+\n" +
+	"\aheaders\x18\x02 \x03(\v2\x11.godwit.v1.HeaderR\aheaders\x12,\n" +
+	"\anetwork\x18\x03 \x01(\v2\x12.godwit.v1.NetworkR\anetwork\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xd0\x02\n" +
@@ -5202,85 +5221,87 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	3,   // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
 	68,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
 	68,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	23,  // 48: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	21,  // 49: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	8,   // 50: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 51: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	31,  // 52: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 53: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	26,  // 54: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 55: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	63,  // 56: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 57: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	8,   // 58: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	64,  // 59: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	65,  // 60: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	21,  // 61: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 62: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 63: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	21,  // 64: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 65: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	67,  // 66: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 67: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	33,  // 68: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	66,  // 69: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 70: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	23,  // 71: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	68,  // 72: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	67,  // 73: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 74: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	25,  // 75: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 76: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 77: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 78: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	26,  // 79: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	28,  // 80: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	29,  // 81: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	32,  // 82: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	33,  // 83: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	35,  // 84: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	37,  // 85: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	38,  // 86: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	39,  // 87: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	40,  // 88: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	41,  // 89: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	42,  // 90: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	43,  // 91: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	46,  // 92: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	44,  // 93: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	48,  // 94: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	50,  // 95: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	52,  // 96: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	54,  // 97: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	56,  // 98: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	58,  // 99: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	60,  // 100: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 101: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	30,  // 102: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 103: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	34,  // 104: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	36,  // 105: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 106: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 107: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 108: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 109: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 110: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 111: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 112: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	47,  // 113: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	45,  // 114: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	49,  // 115: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	51,  // 116: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	53,  // 117: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	55,  // 118: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	57,  // 119: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	59,  // 120: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	61,  // 121: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	101, // [101:122] is the sub-list for method output_type
-	80,  // [80:101] is the sub-list for method input_type
-	80,  // [80:80] is the sub-list for extension type_name
-	80,  // [80:80] is the sub-list for extension extendee
-	0,   // [0:80] is the sub-list for field type_name
+	21,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	9,   // 49: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
+	23,  // 50: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	21,  // 51: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	8,   // 52: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 53: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	31,  // 54: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 55: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	26,  // 56: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 57: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	63,  // 58: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 59: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	8,   // 60: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	64,  // 61: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	65,  // 62: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	21,  // 63: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 64: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 65: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	21,  // 66: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 67: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	67,  // 68: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 69: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	33,  // 70: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	66,  // 71: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 72: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	23,  // 73: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	68,  // 74: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	67,  // 75: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 76: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	25,  // 77: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 78: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 79: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 80: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	26,  // 81: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	28,  // 82: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	29,  // 83: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	32,  // 84: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	33,  // 85: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	35,  // 86: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	37,  // 87: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	38,  // 88: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	39,  // 89: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	40,  // 90: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	41,  // 91: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	42,  // 92: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	43,  // 93: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	46,  // 94: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	44,  // 95: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	48,  // 96: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	50,  // 97: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	52,  // 98: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	54,  // 99: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	56,  // 100: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	58,  // 101: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	60,  // 102: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 103: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	30,  // 104: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 105: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	34,  // 106: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	36,  // 107: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 108: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 109: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 110: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 111: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 112: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 113: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 114: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	47,  // 115: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	45,  // 116: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	49,  // 117: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	51,  // 118: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	53,  // 119: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	55,  // 120: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	57,  // 121: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	59,  // 122: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	61,  // 123: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	103, // [103:124] is the sub-list for method output_type
+	82,  // [82:103] is the sub-list for method input_type
+	82,  // [82:82] is the sub-list for extension type_name
+	82,  // [82:82] is the sub-list for extension extendee
+	0,   // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

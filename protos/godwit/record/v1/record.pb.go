@@ -567,6 +567,8 @@ type Transfer struct {
 	Span *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
 	// Repeats Outgoing.in_place, which is sealed, because it decides the format.
 	InPlace bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
+	// The URL under which a copy between two servers may have spooled its source.
+	Spool string `protobuf:"bytes,70,opt,name=spool,proto3" json:"spool,omitempty"`
 	// Absent unless an owner has died while it had the transfer.
 	Suspicion     *Suspicion `protobuf:"bytes,61,opt,name=suspicion,proto3" json:"suspicion,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -937,6 +939,13 @@ func (x *Transfer) GetInPlace() bool {
 		return x.InPlace
 	}
 	return false
+}
+
+func (x *Transfer) GetSpool() string {
+	if x != nil {
+		return x.Spool
+	}
+	return ""
 }
 
 func (x *Transfer) GetSuspicion() *Suspicion {
@@ -1719,6 +1728,9 @@ type Secret struct {
 	Network     *Network  `protobuf:"bytes,12,opt,name=network,proto3" json:"network,omitempty"`
 	// Of an object in S3.
 	ObjectHeaders []*Header `protobuf:"bytes,13,rep,name=object_headers,json=objectHeaders,proto3" json:"object_headers,omitempty"`
+	// For the source of a copy between two servers; headers and network are for its destination.
+	SourceHeaders []*Header `protobuf:"bytes,14,rep,name=source_headers,json=sourceHeaders,proto3" json:"source_headers,omitempty"`
+	SourceNetwork *Network  `protobuf:"bytes,15,opt,name=source_network,json=sourceNetwork,proto3" json:"source_network,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1840,6 +1852,20 @@ func (x *Secret) GetNetwork() *Network {
 func (x *Secret) GetObjectHeaders() []*Header {
 	if x != nil {
 		return x.ObjectHeaders
+	}
+	return nil
+}
+
+func (x *Secret) GetSourceHeaders() []*Header {
+	if x != nil {
+		return x.SourceHeaders
+	}
+	return nil
+}
+
+func (x *Secret) GetSourceNetwork() *Network {
+	if x != nil {
+		return x.SourceNetwork
 	}
 	return nil
 }
@@ -2559,7 +2585,9 @@ type Generation struct {
 	// The entity tag of the published result in its store.
 	Stored string `protobuf:"bytes,21,opt,name=stored,proto3" json:"stored,omitempty"`
 	// Set if the content is a web page where another kind of file is expected.
-	Warning       *Error `protobuf:"bytes,22,opt,name=warning,proto3" json:"warning,omitempty"`
+	Warning *Error `protobuf:"bytes,22,opt,name=warning,proto3" json:"warning,omitempty"`
+	// The version of the spooled content of a copy between two servers; absent if there is none.
+	SpoolPin      *Pin `protobuf:"bytes,30,opt,name=spool_pin,json=spoolPin,proto3" json:"spool_pin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2744,6 +2772,13 @@ func (x *Generation) GetStored() string {
 func (x *Generation) GetWarning() *Error {
 	if x != nil {
 		return x.Warning
+	}
+	return nil
+}
+
+func (x *Generation) GetSpoolPin() *Pin {
+	if x != nil {
+		return x.SpoolPin
 	}
 	return nil
 }
@@ -4562,7 +4597,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
-	"\x04next\x18\x04 \x03(\rR\x04next\"\x85\x0f\n" +
+	"\x04next\x18\x04 \x03(\rR\x04next\"\x9b\x0f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
@@ -4621,7 +4656,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"wait_until\x18. \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12*\n" +
 	"\x04span\x18/ \x01(\v2\x16.godwit.record.v1.SpanR\x04span\x12\x19\n" +
-	"\bin_place\x18< \x01(\bR\ainPlace\x129\n" +
+	"\bin_place\x18< \x01(\bR\ainPlace\x12\x14\n" +
+	"\x05spool\x18F \x01(\tR\x05spool\x129\n" +
 	"\tsuspicion\x18= \x01(\v2\x1b.godwit.record.v1.SuspicionR\tsuspicionB\b\n" +
 	"\x06_crc64B\x0e\n" +
 	"\f_answer_size\"T\n" +
@@ -4702,7 +4738,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\asuccess\x18\x02 \x01(\tR\asuccess\x12\x18\n" +
 	"\afailure\x18\x03 \x01(\tR\afailure\x12\x10\n" +
 	"\x03tag\x18\x04 \x01(\tR\x03tag\x12\x15\n" +
-	"\x06ttl_ms\x18\x05 \x01(\x03R\x05ttlMs\"\x9f\x04\n" +
+	"\x06ttl_ms\x18\x05 \x01(\x03R\x05ttlMs\"\xa2\x05\n" +
 	"\x06Secret\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x18\n" +
 	"\amirrors\x18\x02 \x03(\tR\amirrors\x122\n" +
@@ -4717,7 +4753,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	" \x01(\fR\x06answer\x122\n" +
 	"\agarbage\x18\v \x03(\v2\x18.godwit.record.v1.UploadR\agarbage\x123\n" +
 	"\anetwork\x18\f \x01(\v2\x19.godwit.record.v1.NetworkR\anetwork\x12?\n" +
-	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\"\xa4\x03\n" +
+	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\x12?\n" +
+	"\x0esource_headers\x18\x0e \x03(\v2\x18.godwit.record.v1.HeaderR\rsourceHeaders\x12@\n" +
+	"\x0esource_network\x18\x0f \x01(\v2\x19.godwit.record.v1.NetworkR\rsourceNetwork\"\xa4\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -4792,7 +4830,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05crc64\x18\x05 \x01(\x06R\x05crc64\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xd5\x05\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\x89\x06\n" +
 	"\n" +
 	"Generation\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x12\n" +
@@ -4817,7 +4855,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06copied\x18\x13 \x01(\bR\x06copied\x12\x1a\n" +
 	"\bresource\x18\x14 \x01(\tR\bresource\x12\x16\n" +
 	"\x06stored\x18\x15 \x01(\tR\x06stored\x121\n" +
-	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarningB\a\n" +
+	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarning\x122\n" +
+	"\tspool_pin\x18\x1e \x01(\v2\x15.godwit.record.v1.PinR\bspoolPinB\a\n" +
 	"\x05_size\",\n" +
 	"\x06Upload\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
@@ -5099,70 +5138,73 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	21, // 33: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
 	14, // 34: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
 	19, // 35: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	11, // 36: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	16, // 37: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	19, // 38: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	11, // 39: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	18, // 40: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	41, // 41: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	41, // 42: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	21, // 43: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	22, // 44: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	22, // 45: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	24, // 46: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	19, // 47: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	41, // 48: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	41, // 49: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	38, // 50: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	12, // 51: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	41, // 52: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	41, // 53: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	41, // 54: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	24, // 55: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	10, // 56: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	13, // 57: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	41, // 58: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	19, // 59: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	28, // 60: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	41, // 61: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	41, // 62: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	41, // 63: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	24, // 64: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	41, // 65: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	41, // 66: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	41, // 67: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	41, // 68: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	24, // 69: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	39, // 70: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	40, // 71: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	41, // 72: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	41, // 73: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	31, // 74: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	32, // 75: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	41, // 76: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	41, // 77: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	41, // 78: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	10, // 79: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	13, // 80: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	25, // 81: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	26, // 82: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	41, // 83: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	41, // 84: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	41, // 85: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	41, // 86: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	41, // 87: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	35, // 88: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	24, // 89: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	24, // 90: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	36, // 91: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	41, // 92: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	41, // 93: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	24, // 94: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	95, // [95:95] is the sub-list for method output_type
-	95, // [95:95] is the sub-list for method input_type
-	95, // [95:95] is the sub-list for extension type_name
-	95, // [95:95] is the sub-list for extension extendee
-	0,  // [0:95] is the sub-list for field type_name
+	19, // 36: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	14, // 37: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	11, // 38: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	16, // 39: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	19, // 40: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	11, // 41: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	18, // 42: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	41, // 43: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	41, // 44: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	21, // 45: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	22, // 46: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	22, // 47: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	24, // 48: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	11, // 49: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	19, // 50: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	41, // 51: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	41, // 52: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	38, // 53: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	12, // 54: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	41, // 55: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	41, // 56: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	41, // 57: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	24, // 58: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	10, // 59: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	13, // 60: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	41, // 61: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	19, // 62: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	28, // 63: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	41, // 64: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	41, // 65: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	41, // 66: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	24, // 67: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	41, // 68: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	41, // 69: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	41, // 70: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	41, // 71: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	24, // 72: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	39, // 73: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	40, // 74: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	41, // 75: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	41, // 76: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	31, // 77: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	32, // 78: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	41, // 79: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	41, // 80: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	41, // 81: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	10, // 82: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	13, // 83: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	25, // 84: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	26, // 85: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	41, // 86: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	41, // 87: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	41, // 88: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	41, // 89: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	41, // 90: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	35, // 91: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	24, // 92: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	24, // 93: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	36, // 94: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	41, // 95: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	41, // 96: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	24, // 97: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	98, // [98:98] is the sub-list for method output_type
+	98, // [98:98] is the sub-list for method input_type
+	98, // [98:98] is the sub-list for extension type_name
+	98, // [98:98] is the sub-list for extension extendee
+	0,  // [0:98] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }

@@ -1,0 +1,77 @@
+package translate
+
+import (
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// directionOf returns the direction that a request names, or else the one for its destination.
+func directionOf(m *pb.Transfer) request.Direction {
+	return request.Direction(Word(m.GetDirection(), string(request.DirectionTo(m.GetDestination().GetUrl()))))
+}
+
+// connection is a message with the headers and network settings for one server.
+type connection interface {
+	GetHeaders() []*pb.Header
+	GetNetwork() *pb.Network
+}
+
+func hasConnection(c connection) bool { return len(c.GetHeaders()) > 0 || c.GetNetwork() != nil }
+
+// readEnds sets the headers and network settings of source and destination. Those of the transfer
+// itself are accepted only where there is no doubt which server they are for.
+func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
+	if e := refuseConnections(m); e != nil {
+		return e
+	}
+	server, serverField, other, otherField := m.GetSource(), "source", m.GetDestination(), "destination"
+	if spec.Direction == request.Upload {
+		server, serverField, other, otherField = other, otherField, server, serverField
+	}
+	switch {
+	case spec.BetweenServers() && hasConnection(m):
+		return unsupported("headers", "both ends are on servers; give headers and network in source and in destination")
+	case spec.BetweenServers():
+		if spec.SourceHeaders, spec.SourceNetwork, e = toConnection(other, "transfer.source."); e != nil {
+			return e
+		}
+	case hasConnection(other):
+		return unsupported(otherField, "headers and network belong to an end that is on a server")
+	case hasConnection(m) && hasConnection(server):
+		return unsupported(serverField, "give headers and network in the transfer or in its "+serverField+", not in both")
+	case hasConnection(m):
+		spec.Headers, spec.Network, e = toConnection(m, "transfer.")
+		return e
+	}
+	spec.Headers, spec.Network, e = toConnection(server, "transfer."+serverField+".")
+	return e
+}
+
+func toConnection(c connection, parent string) ([]remote.Header, remote.Network, *errcode.Error) {
+	network, e := toNetwork(c.GetNetwork())
+	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
+}
+
+// refuseConnections refuses headers and network settings in endpoints that cannot have their own.
+func refuseConnections(m *pb.Transfer) *errcode.Error {
+	const why = "only source and destination have their own headers and network"
+	for _, mirror := range m.GetMirrors() {
+		if hasConnection(mirror) {
+			return unsupported("mirrors", why)
+		}
+	}
+	for _, part := range m.GetUpload().GetForm().GetParts() {
+		if hasConnection(part.GetSource()) {
+			return unsupported("upload.form.parts.source", why)
+		}
+	}
+	switch {
+	case hasConnection(m.GetBodySource()):
+		return unsupported("bodySource", why)
+	case hasConnection(m.GetContinueFrom()):
+		return unsupported("continueFrom", why)
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package request
+
+import (
+	"strings"
+
+	"godwit/transfer/locator"
+)
+
+// DirectionTo returns the direction of a transfer to a destination.
+func DirectionTo(destination string) Direction {
+	if onServer(destination) {
+		return Upload
+	}
+	return Download
+}
+
+// BetweenServers reports whether a transfer reads from one server and writes to another, so that
+// each end has its own headers and network settings.
+func (s *Spec) BetweenServers() bool { return s.Direction == Upload && onServer(s.Source) }
+
+func onServer(url string) bool {
+	scheme, _, found := strings.Cut(url, "://")
+	return found && (locator.OnFileServer(url) || locator.DefaultPort(strings.ToLower(scheme)) != 0)
+}
