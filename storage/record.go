@@ -15,6 +15,21 @@ type Record struct {
 	Version Version
 }
 
+// Listed is a key in a listing. Version is empty if the store lists no versions.
+type Listed struct {
+	Key     string
+	Version Version
+}
+
+// KeysOf returns the keys of a listing, and passes its error on.
+func KeysOf(listed []Listed, err error) ([]string, error) {
+	var keys []string
+	for _, l := range listed {
+		keys = append(keys, l.Key)
+	}
+	return keys, err
+}
+
 // RecordStore keeps small bodies (at most [MaxRecordSize]) under keys and
 // changes them only conditionally.
 //
@@ -40,6 +55,8 @@ type RecordStore interface {
 	// byte order. Fewer than limit keys means the end was reached. The listing
 	// may lag behind writes; correctness never depends on it.
 	List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error)
+	// ListVersions is List with the version of each record.
+	ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]Listed, error)
 	// Delete removes the key if its version still is old. Deleting an absent
 	// key succeeds. Some stores ignore the condition, so callers delete only
 	// keys that are never written again.

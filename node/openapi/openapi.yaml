@@ -2009,8 +2009,18 @@ components:
     Endpoint:
       description: Endpoint is one end of a transfer.
       properties:
+        headers:
+          description: 'Input only: the headers for the server of this source or destination. A login is an Authorization header. They are never sent to the other end.'
+          items:
+            $ref: '#/components/schemas/Header'
+          type: array
+          writeOnly: true
+        network:
+          $ref: '#/components/schemas/Network'
+          description: 'Input only: how the server of this source or destination is reached.'
+          writeOnly: true
         url:
-          description: 'Source of a download and destination of an upload: http(s) and others. Destination of a download and source of an upload: file:///abs/path or s3://bucket/key. A query is never shown again.'
+          description: file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
           type: string
       type: object
     Error:
@@ -3084,7 +3094,7 @@ components:
           description: '"sha256" asks for that digest to be computed although none is declared.'
           type: string
         direction:
-          description: DOWNLOAD when unspecified.
+          description: When unspecified, DOWNLOAD if the destination is a file or an S3 object, otherwise UPLOAD.
           enum:
             - DOWNLOAD
             - UPLOAD
@@ -3109,7 +3119,7 @@ components:
           description: The transfer group whose order and limit it obeys; made when there is none.
           type: string
         headers:
-          description: 'Input only: never shown again.'
+          description: 'Input only: short for the headers of the only end that is on a server.'
           items:
             $ref: '#/components/schemas/Header'
           type: array
@@ -3141,7 +3151,7 @@ components:
           type: array
         network:
           $ref: '#/components/schemas/Network'
-          description: 'Input only: never shown again.'
+          description: 'Input only: short for the network of the only end that is on a server.'
           writeOnly: true
         noShare:
           description: Fetches everything from the source, although another transfer fetches the same URL; see docs/downloads.md.
@@ -3386,7 +3396,7 @@ components:
           description: Sent as Idempotency-Key with every try.
           type: string
         inplace:
-          description: Writes to an SFTP server under the final name, without a temporary file.
+          description: Writes to a file server under the final name, without a temporary file.
           type: boolean
         maybeDuplicate:
           description: 'Output only: a request was repeated that may have been carried out.'

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -242,19 +243,47 @@ func (l *Log) lookup(key string) (state, []byte, error) {
 // List implements [storage.RecordStore]. ErrInvalid when limit is not
 // positive.
 func (l *Log) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
+	if err := l.prepareList(ctx, prefix, limit); err != nil {
+		return nil, err
+	}
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return l.view.keys.list(prefix, startAfter, limit), nil
+}
+
+// ListVersions implements [storage.RecordStore].
+func (l *Log) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
+	if err := l.prepareList(ctx, prefix, limit); err != nil {
+		return nil, err
+	}
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	var listed []storage.Listed
+	l.view.keys.ascend(max(prefix, startAfter), func(s location) bool {
+		if !strings.HasPrefix(s.key, prefix) {
+			return false
+		}
+		if s.key > startAfter {
+			listed = append(listed, storage.Listed{Key: s.key, Version: version(s.seq, s.random)})
+		}
+		return len(listed) < limit
+	})
+	return listed, nil
+}
+
+// prepareList checks the arguments of a listing and reads what other processes have written.
+func (l *Log) prepareList(ctx context.Context, prefix string, limit int) error {
 	if !storage.ValidPrefix(prefix) || limit < 1 {
-		return nil, disk.Invalid("list", prefix, "not a valid prefix or limit")
+		return disk.Invalid("list", prefix, "not a valid prefix or limit")
 	}
 	err := ctx.Err()
 	if err == nil {
 		err = l.refresh()
 	}
 	if err != nil {
-		return nil, disk.Error("list", prefix, storage.ErrUnavailable, err)
+		return disk.Error("list", prefix, storage.ErrUnavailable, err)
 	}
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	return l.view.keys.list(prefix, startAfter, limit), nil
+	return nil
 }
 
 // Close waits for writes and a compaction under way and frees the descriptors.

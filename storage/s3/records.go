@@ -133,6 +133,11 @@ func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 
 // List implements [storage.RecordStore].
 func (s *Records) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
+	return storage.KeysOf(s.ListVersions(ctx, prefix, startAfter, limit))
+}
+
+// ListVersions implements [storage.RecordStore].
+func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	const op = "list"
 	if !storage.ValidPrefix(prefix) || limit < 1 {
 		return nil, invalid(op, printable(prefix), "is no prefix of record keys, or the limit is not positive")
@@ -144,12 +149,13 @@ func (s *Records) List(ctx context.Context, prefix, startAfter string, limit int
 	if startAfter != "" {
 		opts.StartAfter = s.prefix + startAfter
 	}
-	var keys []string
+	var keys []storage.Listed
 	for obj := range s.core.ListObjectsIter(ctx, s.bucket, opts) {
 		if obj.Err != nil {
 			return nil, s.fail(t, op, prefix, answers.Read, obj.Err)
 		}
-		if keys = append(keys, strings.TrimPrefix(obj.Key, s.prefix)); len(keys) == limit {
+		keys = append(keys, storage.Listed{Key: strings.TrimPrefix(obj.Key, s.prefix), Version: storage.Version(obj.ETag)})
+		if len(keys) == limit {
 			break
 		}
 	}

@@ -44,6 +44,12 @@ func (r *faultyRecords) List(ctx context.Context, prefix, startAfter string, lim
 	}, nil)
 }
 
+func (r *faultyRecords) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
+	return do(ctx, r.f, OpList, prefix, func() ([]storage.Listed, error) {
+		return r.rs.ListVersions(ctx, prefix, startAfter, limit)
+	}, nil)
+}
+
 func (r *faultyRecords) Delete(ctx context.Context, key string, old storage.Version) error {
 	return act(ctx, r.f, OpDelete, key, func() error { return r.rs.Delete(ctx, key, old) })
 }

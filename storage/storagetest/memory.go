@@ -83,6 +83,11 @@ func (m *Memory) Get(ctx context.Context, key string) (storage.Record, error) {
 
 // List implements [storage.RecordStore].
 func (m *Memory) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
+	return storage.KeysOf(m.ListVersions(ctx, prefix, startAfter, limit))
+}
+
+// ListVersions implements [storage.RecordStore].
+func (m *Memory) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, &storage.Error{Op: "list", Name: prefix, Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -98,7 +103,11 @@ func (m *Memory) List(ctx context.Context, prefix, startAfter string, limit int)
 		}
 	}
 	slices.Sort(keys)
-	return keys[:min(limit, len(keys))], nil
+	var listed []storage.Listed
+	for _, key := range keys[:min(limit, len(keys))] {
+		listed = append(listed, storage.Listed{Key: key, Version: m.records[key].Version})
+	}
+	return listed, nil
 }
 
 // Delete implements [storage.RecordStore].

@@ -26,6 +26,7 @@ func Records(t *testing.T, open func(t *testing.T) storage.RecordStore) {
 		{"bodies", recordBodies},
 		{"keys", recordKeys},
 		{"list pages", recordListPages},
+		{"list versions", recordListVersions},
 		{"list order", recordListOrder},
 		{"list prefix", recordListPrefix},
 		{"probe", recordProbe},
@@ -177,6 +178,20 @@ func recordListPages(t *testing.T, rs storage.RecordStore) {
 	wantKeys(t, must(rs.List(t.Context(), "p/", "p/022x", 10))(t), want[23:])
 	wantKeys(t, must(rs.List(t.Context(), "p/", "q", 10))(t), nil)
 	wantKeys(t, must(rs.List(t.Context(), "p/", "a", 2))(t), want[:2])
+}
+
+func recordListVersions(t *testing.T, rs storage.RecordStore) {
+	var all []storage.Listed
+	for _, key := range []string{"a/1", "b/1", "b/2", "b/3", "c/1"} {
+		first := must(rs.Create(t.Context(), key, []byte(key)))(t)
+		all = append(all, storage.Listed{Key: key, Version: must(rs.CompareAndSwap(t.Context(), key, []byte(key+" changed"), first))(t)})
+	}
+	if got := must(rs.ListVersions(t.Context(), "b/", "", 10))(t); !slices.Equal(got, all[1:4]) {
+		t.Errorf("listed %v, want %v", got, all[1:4])
+	}
+	if got := must(rs.ListVersions(t.Context(), "b/", "b/1", 1))(t); !slices.Equal(got, all[2:3]) {
+		t.Errorf("listed %v, want %v", got, all[2:3])
+	}
 }
 
 // The order is that of the whole key's bytes: '-' and '.' sort before '/', and

@@ -1686,8 +1686,10 @@ type StatusResult struct {
 	Transfers map[string]int32 `protobuf:"bytes,4,rep,name=transfers,proto3" json:"transfers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Attention map[string]int32 `protobuf:"bytes,5,rep,name=attention,proto3" json:"attention,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Bytes a second.
-	Received      int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
-	Sent          int64 `protobuf:"varint,7,opt,name=sent,proto3" json:"sent,omitempty"`
+	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
+	Sent     int64 `protobuf:"varint,7,opt,name=sent,proto3" json:"sent,omitempty"`
+	// The counts include summaries that have not been compared with their records yet.
+	Unverified    bool `protobuf:"varint,20,opt,name=unverified,proto3" json:"unverified,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1755,6 +1757,13 @@ func (x *StatusResult) GetSent() int64 {
 		return x.Sent
 	}
 	return 0
+}
+
+func (x *StatusResult) GetUnverified() bool {
+	if x != nil {
+		return x.Unverified
+	}
+	return false
 }
 
 // RoleCall changes what a node is given.
@@ -3499,13 +3508,16 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"OwnersCall\"\x0e\n" +
 	"\fOwnersResult\"\f\n" +
 	"\n" +
-	"StatusCall\"\xfa\x02\n" +
+	"StatusCall\"\x9a\x03\n" +
 	"\fStatusResult\x12\x16\n" +
 	"\x06shards\x18\x01 \x01(\x05R\x06shards\x12L\n" +
 	"\ttransfers\x18\x04 \x03(\v2..godwit.cluster.v1.StatusResult.TransfersEntryR\ttransfers\x12L\n" +
 	"\tattention\x18\x05 \x03(\v2..godwit.cluster.v1.StatusResult.AttentionEntryR\tattention\x12\x1a\n" +
 	"\breceived\x18\x06 \x01(\x03R\breceived\x12\x12\n" +
-	"\x04sent\x18\a \x01(\x03R\x04sent\x1a<\n" +
+	"\x04sent\x18\a \x01(\x03R\x04sent\x12\x1e\n" +
+	"\n" +
+	"unverified\x18\x14 \x01(\bR\n" +
+	"unverified\x1a<\n" +
 	"\x0eTransfersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1a<\n" +
