@@ -5,10 +5,10 @@ import (
 	"errors"
 	"testing"
 
-	"godwit/actors/fetch"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 )
 
@@ -35,8 +35,8 @@ func (d denyURL) CheckURL(url string) *errcode.Error {
 func TestRulesApplyToResolvers(t *testing.T) {
 	for url, denied := range map[string]bool{"https://denied.invalid/": true, "https://allowed.invalid/": false} {
 		cfg, err := Config{
-			Node: "n1", Incarnation: "1", Objects: map[string]storage.ObjectStore{"file": nil},
-			Records: struct{ storage.RecordStore }{}, Source: struct{ fetch.Opener }{}, Sealer: struct{ record.Sealer }{},
+			Node: "n1", Incarnation: "1", Backends: &backend.Resolver{},
+			Records: struct{ storage.RecordStore }{}, Sealer: struct{ record.Sealer }{},
 			Resolver: fixedResolver(url), Access: denyURL{url: "https://denied.invalid/"},
 		}.withDefaults()
 		if err != nil {

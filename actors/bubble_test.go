@@ -92,8 +92,8 @@ func (b *bubble) tryNode(ctx context.Context) (*actors.System, error) {
 	faults := &storagetest.Faults{Hook: b.hook}
 	cfg := actors.Config{
 		Node: "n1", Incarnation: fmt.Sprint("life-", b.lives), Records: faults.Records(b.records),
-		Objects: map[string]storage.ObjectStore{"file": faults.Objects(b.objects)},
-		Source:  b.source, Sealer: actorstest.Sealer{}, Meter: b.meter, Logger: slog.New(b.log),
+		Backends: actorstest.Backends(b.source, map[string]storage.ObjectStore{"file": faults.Objects(b.objects)}),
+		Sealer:   actorstest.Sealer{}, Meter: b.meter, Logger: slog.New(b.log),
 		Random: func() float64 { return 0.5 },
 	}
 	if b.config != nil {

@@ -72,7 +72,7 @@ func (s *System) compare(ctx context.Context, spec *request.Spec, there current.
 
 // destination describes the destination of a download, if it exists or may exist.
 func (s *System) destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
-	if s.cfg.Objects[places.Scheme(spec.Destination)] == nil {
+	if s.cfg.stores().At(spec.Destination) == nil {
 		return there, false
 	}
 	info, err := s.Result(ctx, spec)

@@ -12,7 +12,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"godwit/actors/bandwidth"
-	"godwit/actors/fetch"
 	"godwit/actors/job"
 	"godwit/actors/lease"
 	"godwit/actors/listing"
@@ -20,6 +19,7 @@ import (
 	"godwit/actors/record"
 	"godwit/actors/sets"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
@@ -33,7 +33,7 @@ const (
 	syncingFiles = 96
 )
 
-// Config is the configuration of a System. Node, Incarnation, Records, Objects, Source and Sealer
+// Config is the configuration of a System. Node, Incarnation, Records, Backends and Sealer
 // are required; the rest has defaults.
 type Config struct {
 	// Node is the stable name of this node; Incarnation is unique to this process.
@@ -42,19 +42,18 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
-	// Objects are the destinations' stores by URL scheme: "file", "s3".
-	Objects map[string]storage.ObjectStore
-	Source  fetch.Opener
-	// Buffers is the memory for content in flight, which the stores of Objects use too; 64 MiB by
+	// Backends read and write the sources and destinations of transfers.
+	Backends *backend.Resolver
+	// Buffers is the memory for content in flight, which the backends use too; 64 MiB by
 	// default.
 	Buffers *storage.BufferPool
-	// Uploads sends uploads; without it they fail.
-	Uploads places.Uploads
 	Sealer  record.Sealer
 	// Access has the rules for what transfers and tasks may name; nil allows everything.
 	Access Access
-	// Callers replace Objects, Source and Uploads with those of single commands; nil on a service.
+	// Callers replace Backends with those of single commands; nil on a service.
 	Callers places.Callers
+	// guard is set by Start.
+	guard places.Guard
 	// Resolver asks the resolvers of transfers; it may be nil.
 	Resolver job.Resolver
 	Meter    Meter
@@ -126,8 +125,8 @@ func (c Config) withDefaults() (Config, error) {
 	switch {
 	case c.Node == "" || c.Incarnation == "":
 		return c, errors.New("actors: node name and incarnation are required")
-	case c.Records == nil || len(c.Objects) == 0 || c.Source == nil || c.Sealer == nil:
-		return c, errors.New("actors: record store, object stores, source and sealer are required")
+	case c.Records == nil || c.Backends == nil || c.Sealer == nil:
+		return c, errors.New("actors: record store, backends and sealer are required")
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
@@ -143,9 +142,6 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Resolver != nil {
 		c.Resolver = checkedResolver{c.Resolver, c.Access}
-	}
-	if c.Uploads == nil {
-		c.Uploads = noUploads{}
 	}
 	if c.Links == nil {
 		c.Links = bandwidth.New()
@@ -186,7 +182,7 @@ func (c *Config) setTimes() {
 
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
-	return places.Stores{Objects: c.Objects, Servers: c.Source, Uploads: c.Uploads, Callers: c.Callers, Buffers: c.Buffers}
+	return places.Stores{Backends: c.Backends, Callers: c.Callers, Guard: c.guard, Buffers: c.Buffers}
 }
 
 // retention returns how long records are kept. A brief node deletes expired records at once,

@@ -5,17 +5,17 @@ import (
 	"io"
 	"testing"
 
-	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/internal/webhook"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
 // counting counts the requests that are made.
 type counting struct {
-	places.Uploads
+	backend.StreamWriter
 	requests int
 }
 

@@ -57,8 +57,8 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 		b.Fatal(err)
 	}
 	sys, err := actors.Start(b.Context(), actors.Config{
-		Node: "n1", Incarnation: "1", Records: records, Source: actorstest.NewSource(1), Sealer: actorstest.Sealer{},
-		Objects: map[string]storage.ObjectStore{"file": actorstest.NewObjects(fileLimits())},
+		Node: "n1", Incarnation: "1", Records: records, Sealer: actorstest.Sealer{},
+		Backends: actorstest.Backends(actorstest.NewSource(1), map[string]storage.ObjectStore{"file": actorstest.NewObjects(fileLimits())}),
 	})
 	if err != nil {
 		b.Fatal(err)

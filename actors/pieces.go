@@ -56,7 +56,7 @@ func (s *System) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clust
 	if end == 0 {
 		return res, nil
 	}
-	body, err := s.cfg.Objects["file"].ReadBack(ctx, storage.Upload(gen.Upload), end)
+	body, err := s.cfg.stores().At("file://"+gen.Upload.Name).ReadBack(ctx, storage.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}

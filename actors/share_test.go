@@ -167,7 +167,7 @@ func TestShareAmongWrongChecksums(t *testing.T) {
 func TestShareFilesAndS3(t *testing.T) {
 	inBubble(t, 32, func(b *bubble) {
 		b.source.Script = limitedRate
-		b.config = func(c *actors.Config) { c.Objects["s3"] = actorstest.NewObjects(s3Limits()) }
+		b.config = func(c *actors.Config) { actorstest.UseStore(c.Backends, "s3", actorstest.NewObjects(s3Limits())) }
 		sys := b.node()
 		for i, destination := range []string{"s3://results/s0", "file:///results/s1", "s3://results/s2"} {
 			b.create(sys, b.sharedSpec(fmt.Sprint("s", i), func(s *request.Spec) { s.Destination = destination }), true)

@@ -3,6 +3,7 @@ package actors
 import (
 	"testing"
 
+	"godwit/actors/actorstest"
 	"godwit/actors/lease"
 	"godwit/actors/places"
 	"godwit/storage"
@@ -19,8 +20,7 @@ func (s sited) Site() string                       { return s.at }
 func (s sited) At(site string) storage.ObjectStore { return sited{at: site} }
 
 func TestStoreIsThatOfTheRecord(t *testing.T) {
-	guard := &lease.Guard{}
-	cfg := Config{Objects: map[string]storage.ObjectStore{"s3": guard.Objects(sited{at: "http://here?"}), "file": guard.Objects(nil)}}
+	cfg := Config{guard: leaseGuard{&lease.Guard{}}, Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
 	for name, tc := range map[string]struct {
 		spec request.Spec
 		site string

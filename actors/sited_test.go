@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/places"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -28,8 +30,8 @@ func TestSameCommandWithOtherSettings(t *testing.T) {
 		const private, other = "http://private?", "http://other?"
 		node := func(site string) *actors.System {
 			b.config = func(c *actors.Config) {
-				store := c.Objects["file"]
-				c.Objects["file"] = server{store, site, map[string]storage.ObjectStore{private: store, other: store}}
+				store := places.Stores{Backends: c.Backends}.At("file:///")
+				actorstest.UseStore(c.Backends, "file", server{store, site, map[string]storage.ObjectStore{private: store, other: store}})
 			}
 			return b.node()
 		}

@@ -234,7 +234,7 @@ func TestPanicOfEndpointIsCrash(t *testing.T) {
 				const crashes = crash.Limit + 1
 				source := &panickingSource{Source: b.source, run: run}
 				source.left.Store(crashes)
-				b.config = func(c *actors.Config) { c.Source = source }
+				b.config = func(c *actors.Config) { actorstest.UseSource(c.Backends, source) }
 				sys := b.node()
 				b.create(sys, b.spec("a"), true)
 				b.code(b.await(sys, "a").State.Err, errcode.Quarantined)

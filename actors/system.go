@@ -133,8 +133,7 @@ func newSystem(cfg Config) *System {
 		OnChanged: cfg.OnSelfChanged, OnRenewed: func() { s.owners.Refresh() }, OnFailed: func(err error) { s.fail(record.AsError(err)) },
 	}
 	cfg.Records = guard.Records(cfg.Records)
-	guarded := guardStores(guard, cfg.stores())
-	cfg.Objects, cfg.Uploads, cfg.Callers = guarded.Objects, guarded.Uploads, guarded.Callers
+	cfg.guard = leaseGuard{guard}
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check)
 	s.hub = watch.New(s.watching(cfg))
 	s.setRequests = requests.New(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
@@ -254,7 +253,7 @@ func (s *System) create(ctx context.Context, spec request.Spec, start, replace b
 
 func (s *System) checkDownload(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
-	if s.cfg.Objects[places.Scheme(spec.Destination)] == nil {
+	if s.cfg.stores().At(spec.Destination) == nil {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination) + ":// destinations",
 		}

@@ -231,7 +231,10 @@ func (c *connecting) Send(ctx context.Context, u *upload.Upload, from int64, p u
 func TestUploadConnections(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		noting := &connecting{UploadServer: far}
-		b.config = func(c *actors.Config) { c.Uploads, c.HostConnections = noting, 7 }
+		b.config = func(c *actors.Config) {
+			actorstest.UseUploads(c.Backends, noting)
+			c.HostConnections = 7
+		}
 		sys := b.node()
 		for _, n := range []int{0, 1, 5} {
 			id := fmt.Sprint("of-", n)

@@ -37,7 +37,10 @@ func inUpload(t *testing.T, protocol remote.Protocol, chunks int, test func(b *b
 
 func (b *bubble) farSide(protocol remote.Protocol, chunks int) *actorstest.UploadServer {
 	far := actorstest.NewUploadServer(protocol, chunk)
-	b.config = func(c *actors.Config) { c.Uploads, c.SpoolURL = far, "file:///spool/" }
+	b.config = func(c *actors.Config) {
+		actorstest.UseUploads(c.Backends, far)
+		c.SpoolURL = "file:///spool/"
+	}
 	b.objects.Publish("/sources/a", contentOf(chunks))
 	return far
 }

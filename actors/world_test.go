@@ -19,7 +19,7 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/egress"
 	"godwit/storage"
-	"godwit/storage/backend"
+	"godwit/storage/backend/web"
 	"godwit/storage/backend/webtest"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
@@ -35,7 +35,7 @@ import (
 type world struct {
 	t       *testing.T
 	origin  *webtest.Origin
-	client  *backend.Client
+	client  *web.Client
 	records storage.RecordStore
 	objects storage.ObjectStore
 	// files are additional files, or nil.
@@ -56,7 +56,7 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 	}
 	t.Cleanup(routes.Close)
 	w := &world{
-		t: t, client: backend.New(routes), scheme: scheme, records: storagetest.NewMemory(),
+		t: t, client: web.New(routes), scheme: scheme, records: storagetest.NewMemory(),
 		origin: webtest.New(t, webtest.Options{Size: size}),
 	}
 	pool := storage.NewBufferPool(64 << 20)
@@ -88,8 +88,7 @@ func (w *world) node(faults *storagetest.Faults) *actors.System {
 	}
 	sys, err := actors.Start(w.t.Context(), actors.Config{
 		Node: "n1", Incarnation: fmt.Sprint("life-", w.lives), Records: records,
-		Objects: stores,
-		Source:  w.client, Sealer: actorstest.Sealer{}, Random: func() float64 { return 0 },
+		Backends: actorstest.Backends(w.client, stores), Sealer: actorstest.Sealer{}, Random: func() float64 { return 0 },
 		Logger: slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
 		// Nothing here tests the lease: under faults it may fail for a while.
 		LeaseTimeout: time.Hour,

@@ -8,12 +8,12 @@ import (
 	"net/http"
 	"slices"
 
-	"godwit/actors/places"
 	"godwit/internal/network"
 	"godwit/node/callers"
 	"godwit/node/gate"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/storage/s3/aws"
@@ -43,18 +43,18 @@ func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
 // no credentials.
 func (n *Node) openCallers() error {
 	if n.role.foreground {
-		n.callers = callers.NewRegistry(n.openCaller, places.Stores{Objects: n.objects, Servers: n.source, Uploads: n.source, Buffers: n.buffers})
+		n.callers = callers.NewRegistry(n.openCaller, n.backends)
 	}
 	return nil
 }
 
 // openCaller is the [callers.Opener] of a foreground node.
-func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (places.Stores, func(), error) {
-	config := n.source.routes.Config()
+func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*backend.Resolver, error) {
+	config := n.routes.Config()
 	config.RootCAs, config.Login = settings.Trust.Roots(), secrets.Login
 	routes, err := network.New(config)
 	if err != nil {
-		return places.Stores{}, nil, err
+		return nil, err
 	}
 	var objects *s3.Objects
 	cfg, err := s3.Config{Pool: n.buffers}.WithSettings(settings.AWS, secrets.Credentials)
@@ -70,11 +70,7 @@ func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (p
 	if err != nil {
 		objects = s3.Unusable(n.buffers, err)
 	}
-	source := newSources(routes, settings.SSH)
-	return places.Stores{
-		Objects: map[string]storage.ObjectStore{"s3": objects, "file": n.fileStore.WithUmask(settings.Umask)},
-		Servers: source, Uploads: source, Buffers: n.buffers,
-	}, source.Close, nil
+	return n.newResolver(routes, settings.SSH, objects, n.fileStore.WithUmask(settings.Umask)), nil
 }
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer

@@ -35,7 +35,9 @@ import (
 	"godwit/node/tlsconfig"
 	"godwit/node/warm"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/dir"
+	"godwit/storage/s3"
 	"godwit/transfer/errcode"
 )
 
@@ -61,10 +63,11 @@ type Node struct {
 	cert        *tlsconfig.Certificate
 	engine      *engine
 	access      access.Rules
-	objects     map[string]storage.ObjectStore
+	objects     *s3.Objects
 	fileStore   *dir.Objects
 	buffers     *storage.BufferPool
-	source      *sources
+	routes      *network.Routes
+	backends    *backend.Resolver
 	webhooks    *webhook.Client
 	taskActions taskActions
 	links       *bandwidth.Links
@@ -202,7 +205,7 @@ func (n *Node) openSource() error {
 	if !n.role.foreground {
 		ssh.KnownHosts = []string{n.cfg.KnownHosts}
 	}
-	n.source = newSources(routes, ssh)
+	n.routes, n.backends = routes, n.newResolver(routes, ssh, n.objects, n.fileStore)
 	n.webhooks, err = webhook.New(config)
 	return err
 }
@@ -246,7 +249,7 @@ func (n *Node) Run(ctx context.Context) error {
 	if n.role.foreground {
 		n.stopRecordingCrashes()
 	}
-	n.source.Close()
+	n.backends.Close()
 	n.traces.Close()
 	if closer, ok := n.records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
@@ -313,7 +316,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	cfg := actors.Config{
 		Node: n.cfg.Name, Incarnation: ulid.Make().String(), Version: n.cfg.Version,
-		Records: records, Objects: n.objects, Buffers: n.buffers, Source: n.source, Uploads: n.source, Resolver: n.webhooks,
+		Records: records, Backends: n.backends, Buffers: n.buffers, Resolver: n.webhooks,
 		Sealer: n.sealer, Meter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
 		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),

@@ -20,11 +20,9 @@ func (n *Node) openStores() (err error) {
 	if n.role.foreground {
 		open = openWaitingS3 // each command brings its own settings
 	}
-	objects, err := open(n.buffers)
-	if err != nil {
+	if n.objects, err = open(n.buffers); err != nil {
 		return err
 	}
-	n.objects = map[string]storage.ObjectStore{"s3": objects}
 	return n.openFiles()
 }
 
@@ -51,6 +49,6 @@ func (n *Node) openFiles() error {
 	if err != nil {
 		return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 	}
-	n.objects["file"], n.fileStore = files, files
+	n.fileStore = files
 	return nil
 }

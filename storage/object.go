@@ -198,6 +198,12 @@ type ObjectStore interface {
 	Delete(ctx context.Context, name string) error
 }
 
+// RangeOpener is an object store that reads more cheaply if it knows where a range ends.
+type RangeOpener interface {
+	// OpenRange is Open for at most length bytes, which is positive.
+	OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, ObjectInfo, error)
+}
+
 // Sited is an object store that can use several servers with the same names. An upload that was
 // begun at one of them is continued there, even if the settings have changed.
 type Sited interface {

@@ -191,7 +191,7 @@ func sessionLost() *upload.Failure {
 	return &upload.Failure{Err: errcode.Errorf(errcode.SessionLost, "there is no such upload"), Lost: true}
 }
 
-// Probe implements actors.Uploads.
+// Probe implements backend.StreamWriter.
 func (f *UploadServer) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure) {
 	if _, fail := f.begin(ctx, u, OpProbe, 0, 0); fail != nil {
 		return upload.Choice{}, fail
@@ -199,7 +199,7 @@ func (f *UploadServer) Probe(ctx context.Context, u *upload.Upload) (upload.Choi
 	return upload.Choice{Protocol: f.Speaks, Reason: "it is the only one"}, nil
 }
 
-// OpenSession implements actors.Uploads.
+// OpenSession implements backend.StreamWriter.
 func (f *UploadServer) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
 	fault, fail := f.begin(ctx, u, OpOpen, 0, 0)
 	if fail != nil {
@@ -216,7 +216,7 @@ func (f *UploadServer) OpenSession(ctx context.Context, u *upload.Upload) (uploa
 	return upload.Opened{Session: remote.Session{URL: id}}, nil
 }
 
-// FindSession implements actors.Uploads.
+// FindSession implements backend.StreamWriter.
 func (f *UploadServer) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
 	fault, fail := f.begin(ctx, u, OpFind, 0, 0)
 	if fail != nil {
@@ -234,7 +234,7 @@ func (f *UploadServer) FindSession(ctx context.Context, u *upload.Upload) (uploa
 	}
 }
 
-// Discard implements actors.Uploads.
+// Discard implements backend.StreamWriter.
 func (f *UploadServer) Discard(ctx context.Context, u *upload.Upload, url string) *errcode.Error {
 	if _, fail := f.begin(ctx, u, OpDiscard, 0, 0); fail != nil {
 		return fail.Err

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Send implements actors.Uploads.
+// Send implements backend.StreamWriter.
 func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	switch u.Session.Protocol {
 	case remote.ProtocolS3:

@@ -170,3 +170,8 @@ func pause(ctx context.Context, d time.Duration) error {
 		return ctx.Err()
 	}
 }
+
+// Stat implements [backend.Backend].
+func (s *Source) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, s, at)
+}

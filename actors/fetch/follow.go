@@ -3,12 +3,14 @@ package fetch
 import (
 	"context"
 	"errors"
+
+	"godwit/storage/backend"
 )
 
 // Follower is a source that may copy the bytes of another transfer, in the order in which they
 // arrive there. One connection is enough for it.
 type Follower interface {
-	Opener
+	backend.Backend
 	// Leader returns the id of that transfer, "" if there is none.
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.

@@ -17,7 +17,7 @@ const comparedBytes = 64 << 10
 // Prefixed is a source whose first bytes are in a store already. It reads them from there after
 // Confirm has checked that they belong to the content.
 type Prefixed struct {
-	Opener
+	backend.Backend
 	Store storage.ObjectStore
 	Name  string
 	// HasChecksum: a declared checksum will be checked in the end.
@@ -38,7 +38,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	}
 	length := min(info.Size, comparedBytes)
 	req.Whole, req.Offset, req.Length = false, info.Size-length, length
-	answer, err := p.Opener.Open(ctx, req)
+	answer, err := p.Backend.Open(ctx, req)
 	if errors.Is(err, &errcode.Error{Code: errcode.Range}) {
 		return false, nil // the content is shorter
 	}
@@ -67,10 +67,10 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 	return true, nil
 }
 
-// Open implements [Opener]. A response from the store ends with the stored bytes.
+// Open implements [backend.Backend]. A response from the store ends with the stored bytes.
 func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if req.Offset >= p.size {
-		return p.Opener.Open(ctx, req)
+		return p.Backend.Open(ctx, req)
 	}
 	stored, _, err := p.Store.Open(ctx, p.Name, req.Offset)
 	if err != nil {

@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"context"
 	"sync/atomic"
 	"time"
 
@@ -34,18 +33,13 @@ const (
 	retryDelay = time.Second
 )
 
-// Opener opens sources.
-type Opener interface {
-	Open(ctx context.Context, req backend.Request) (*backend.Response, error)
-}
-
 // Config is the configuration of a session.
 type Config struct {
 	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
 	Gen transfer.Generation
 	// Request returns the request for length bytes from offset on. The session adds the validator.
 	Request func(offset, length int64) backend.Request
-	Source  Opener
+	Source  backend.Backend
 	Store   storage.ObjectStore
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int

@@ -14,6 +14,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/scope"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
@@ -61,7 +62,7 @@ type Config struct {
 	Readers *fetch.Readers
 	// Share returns the source of a transfer, which may copy the bytes of another transfer, and
 	// calls copies when that starts and ends; nil if transfers do not share.
-	Share func(s *transfer.State, origin fetch.Opener, copies func(bool)) fetch.Opener
+	Share func(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend
 	// LastType returns the Content-Type of the last completed download to the destination of a
 	// spec, "" if none is known; it may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string

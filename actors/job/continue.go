@@ -29,7 +29,7 @@ func (t *job) firstBytes() firstBytes {
 	if !t.state.UsesFirstBytes() || store == nil {
 		return firstBytes{}
 	}
-	p := &fetch.Prefixed{Opener: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum()}
+	p := &fetch.Prefixed{Backend: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum()}
 	t.source = p
 	return firstBytes{Prefixed: p, owned: spec.ContinuesDestination(), log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }

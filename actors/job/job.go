@@ -19,6 +19,7 @@ import (
 	"godwit/actors/tracing"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -61,7 +62,7 @@ type job struct {
 	// path is the network path, nil before the first request.
 	path *bandwidth.Path
 	// source is the source of the last Open and of the requests that follow.
-	source fetch.Opener
+	source backend.Backend
 	// copying: the bytes come from another transfer.
 	copying bool
 	// memory has small content that is not published yet; it may be nil.

@@ -90,7 +90,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	defer system.Shutdown()
 	parent := &shard{given: &job.Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &job.Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
-		Stores: places.Stores{Objects: map[string]storage.ObjectStore{"file": objects}, Servers: source},
+		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]storage.ObjectStore{"file": objects})},
 		Meter:  m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 		NewScope:      func() *scope.Scope { return scope.New(t.Context()) },

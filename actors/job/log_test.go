@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"godwit/actors/actorstest"
 	"godwit/actors/places"
 	"godwit/storage"
 	"godwit/transfer"
@@ -19,7 +20,7 @@ func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 		var log bytes.Buffer
 		a := &job{cfg: &Config{
 			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
-			Stores: places.Stores{Objects: map[string]storage.ObjectStore{"s3": atSite{site: "http://here?"}}},
+			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": atSite{site: "http://here?"}})},
 		}}
 		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: "s3://b/k", Site: site}}
 		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})

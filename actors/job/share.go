@@ -5,6 +5,7 @@ import (
 
 	"godwit/actors/admission"
 	"godwit/actors/fetch"
+	"godwit/storage/backend"
 	"godwit/transfer"
 )
 
@@ -15,7 +16,7 @@ type copyingChanged struct {
 }
 
 // share returns the source of the next requests, which may copy from another transfer.
-func (t *job) share(ctx actor.Context) fetch.Opener {
+func (t *job) share(ctx actor.Context) backend.Backend {
 	if t.cfg.Share == nil {
 		return t.source
 	}

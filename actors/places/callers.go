@@ -4,47 +4,36 @@ import (
 	"context"
 	"slices"
 
-	"godwit/actors/send"
-	"godwit/storage/backend/upload"
-	"godwit/transfer/errcode"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
-// Uploads sends content to servers, and deletes uploads there. *protocol.Client is one.
-type Uploads interface {
-	send.Uploader
-	Discard(ctx context.Context, u *upload.Upload, url string) *errcode.Error
-}
-
-// Callers has the stores of the commands that share a node, each with the settings of its command.
+// Callers has the backends of the commands that share a node, each with the settings of its command.
 // Implementations must be safe for concurrent use and must not block.
 type Callers interface {
-	// OfRequest returns the stores of the command that made a request.
-	OfRequest(ctx context.Context) Stores
-	// OfTransfer returns the stores of the command that works on a transfer. If there is no such
-	// command, it returns stores without credentials and false.
-	OfTransfer(spec *request.Spec) (stores Stores, found bool)
+	// OfRequest returns the backends of the command that made a request.
+	OfRequest(ctx context.Context) *backend.Resolver
+	// OfTransfer returns the backends of the command that works on a transfer. If there is no such
+	// command, it returns backends without credentials and false.
+	OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool)
 }
 
 // For returns the stores for the work of a request outside of a transfer's actor.
 func (s Stores) For(ctx context.Context) Stores {
-	if s.Callers == nil {
-		return s
+	if s.Callers != nil {
+		s.Backends, s.Callers = s.Callers.OfRequest(ctx), nil
 	}
-	return s.Callers.OfRequest(ctx)
+	return s
 }
 
 // forTransfer returns the stores for the work of a transfer.
 func (s Stores) forTransfer(spec *request.Spec) Stores {
-	if s.Callers == nil {
-		return s
+	if s.Callers != nil {
+		s.Backends, _ = s.Callers.OfTransfer(spec)
+		s.Callers = nil
 	}
-	stores, _ := s.Callers.OfTransfer(spec)
-	return stores
+	return s
 }
-
-// UploadsOf returns the client that sends an upload.
-func (s Stores) UploadsOf(spec *request.Spec) Uploads { return s.forTransfer(spec).Uploads }
 
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.

@@ -1,25 +1,35 @@
 package places
 
 import (
+	"context"
 	"errors"
 	"strings"
 
-	"godwit/actors/fetch"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
 
-// Stores has the stores of a node by URL scheme, and opens URLs of servers.
+// Stores finds the backends of transfers.
 type Stores struct {
-	Objects map[string]storage.ObjectStore
-	Servers fetch.Opener
-	Uploads Uploads
-	// Callers replace the fields above on a node that commands share; nil on a service.
+	Backends *backend.Resolver
+	// Callers replace Backends on a node that commands share; nil on a service.
 	Callers Callers
+	// Guard may be nil.
+	Guard Guard
 	// Buffers is the memory for content in flight.
 	Buffers *storage.BufferPool
+}
+
+// Guard keeps a node from changing files while other nodes may have taken over its work.
+type Guard interface {
+	// Check returns an error if the node must not change anything now.
+	Check(ctx context.Context, op, name string) error
+	// Objects and Stream return writers that call Check.
+	Objects(storage.ObjectStore) storage.ObjectStore
+	Stream(backend.StreamWriter) backend.StreamWriter
 }
 
 // Scheme returns the scheme of a URL, which selects the store.
@@ -55,21 +65,11 @@ func Traits(store storage.ObjectStore) transfer.Traits {
 // SiteOf returns the S3 server of a new transfer, "" if it uses none.
 func (s Stores) SiteOf(spec *request.Spec) string {
 	for _, place := range urlsOf(spec) {
-		if sited, ok := s.Objects[Scheme(place)].(storage.Sited); ok {
+		if sited, ok := s.At(place).(storage.Sited); ok {
 			return sited.Site()
 		}
 	}
 	return ""
-}
-
-// Of returns the store for a URL of a transfer, nil if there is none. For S3 it is the server
-// where the transfer was created, whatever the current settings say.
-func (s Stores) Of(spec *request.Spec, place string) storage.ObjectStore {
-	store := s.forTransfer(spec).Objects[Scheme(place)]
-	if sited, ok := store.(storage.Sited); ok && spec.Site != "" {
-		return sited.At(spec.Site)
-	}
-	return store
 }
 
 // IsOtherServer reports whether the settings name another server than the one where a transfer was

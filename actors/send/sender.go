@@ -9,6 +9,7 @@ import (
 
 	"godwit/actors/fetch"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -19,18 +20,10 @@ import (
 // bytes, because the transfer's record has them.
 const maxRefs = 1 << 20
 
-// Uploader sends requests of uploads to servers. *protocol.Client is one.
-type Uploader interface {
-	Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure)
-	OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure)
-	FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure)
-	Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
-}
-
 // Sender makes the requests of one run of an upload. Each method returns the event that answers
 // its effect, or nil if the run has ended or was told to finish.
 type Sender struct {
-	uploader Uploader
+	uploader backend.StreamWriter
 	run      *fetch.Run
 	content  *Content
 	upload   upload.Upload
@@ -45,7 +38,7 @@ type Sender struct {
 
 // NewSender returns a sender of content. It sets Open, OpenQuietly, Finishing, Size and Mode of the upload.
 // report receives events while requests run, and must not block for long.
-func NewSender(far Uploader, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
+func NewSender(far backend.StreamWriter, run *fetch.Run, content *Content, upload upload.Upload, report func(transfer.Event)) *Sender {
 	upload.Open, upload.Finishing, upload.Size = content.Open, run.Finishing, content.Size()
 	upload.OpenQuietly = content.OpenQuietly
 	if !upload.Outgoing.Spooled {

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"godwit/actors/fetch"
 	"godwit/actors/places"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -46,7 +45,7 @@ func New(cfg Config) *Sharing {
 // source is the source of one transfer: its origin, or the leading transfer.
 type source struct {
 	*Sharing
-	origin    fetch.Opener
+	origin    backend.Backend
 	key       []byte
 	id        string
 	since     time.Time
@@ -75,7 +74,7 @@ type source struct {
 
 // Source returns the source of a transfer with the given origin. copies is called before bytes
 // come from another transfer, and when they no longer do.
-func (h *Sharing) Source(s *transfer.State, origin fetch.Opener, copies func(bool)) fetch.Opener {
+func (h *Sharing) Source(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend {
 	key := keyOf(s)
 	if key == nil {
 		return origin
@@ -84,6 +83,11 @@ func (h *Sharing) Source(s *transfer.State, origin fetch.Opener, copies func(boo
 		Sharing: h, origin: origin, key: key, dropped: map[string]bool{}, onCopying: copies,
 		id: s.Spec.ID, since: s.Created, grows: !h.cfg.Stores.Of(&s.Spec, s.Spec.Destination).Limits().Buffered,
 	}
+}
+
+// Stat implements [backend.Backend].
+func (s *source) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return s.origin.Stat(ctx, at)
 }
 
 // Leader implements [fetch.Follower].
@@ -104,7 +108,7 @@ func (s *source) Has(offset int64) bool {
 	return has
 }
 
-// Open implements [fetch.Opener].
+// Open implements [backend.Backend].
 func (s *source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if err := s.takeFailure(); err != nil {
 		return nil, err

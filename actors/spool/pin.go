@@ -90,7 +90,7 @@ func (s *Store) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 
 // pin returns the version of a source.
 func (s *Store) pin(ctx context.Context, source, field string) (request.Pin, *errcode.Error) {
-	store := s.Stores.For(ctx).Objects[places.Scheme(source)]
+	store := s.Stores.For(ctx).At(source)
 	if store == nil {
 		e := places.NoStoreFor(source)
 		e.Op, e.Field = createOp, field

@@ -18,7 +18,7 @@ func (s *Store) PinBody(ctx context.Context, spec *request.Spec) error {
 	if spec.BodySource == "" {
 		return nil
 	}
-	store := s.Stores.For(ctx).Objects[places.Scheme(spec.BodySource)]
+	store := s.Stores.For(ctx).At(spec.BodySource)
 	if store == nil {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",

@@ -37,7 +37,7 @@ type Store struct {
 // folder, with net.reset if r fails, and with errors of the store.
 func (s *Store) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	folder := s.Folder
-	store := s.Stores.For(ctx).Objects[places.Scheme(folder)]
+	store := s.Stores.For(ctx).At(folder)
 	if folder == "" || store == nil {
 		return "", 0, &errcode.Error{
 			Code: errcode.Field, Op: "spool", Message: "this node keeps no content that is to be sent; give the place of a source instead",

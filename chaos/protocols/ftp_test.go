@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"godwit/actors"
+	"godwit/storage/backend"
 	"godwit/storage/backend/ftp"
 	"godwit/transfer/request"
 )
@@ -49,7 +50,7 @@ var ftpDown = subject{
 		address := w.listen(func(c net.Conn) { (&ftpSession{world: w, control: textproto.NewConn(c)}).serve() })
 		client := ftp.New(w.network)
 		w.Cleanup(client.Close)
-		cfg.Source = client
+		cfg.Backends.Register(backend.Fixed(client), "ftp")
 		return func(s *scenario, spec *request.Spec) { spec.Source = "ftp://" + address + "/" + s.name }
 	},
 }

@@ -13,7 +13,7 @@ import (
 	"godwit/actors"
 	"godwit/internal/network"
 	"godwit/storage/backend"
-	"godwit/storage/backend/upload/protocol"
+	"godwit/storage/backend/web"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -48,7 +48,7 @@ var httpDown = subject{
 			}
 			serveRange(rw, r, s, version, tagged)
 		})
-		cfg.Source = backend.New(w.routes())
+		cfg.Backends.Register(backend.Fixed(web.New(w.routes())), "http", "https")
 		return func(s *scenario, spec *request.Spec) { spec.Source = url + "/" + s.name }
 	},
 }
@@ -163,7 +163,7 @@ var httpUp = subject{
 			}
 		})
 		routes := w.routes()
-		cfg.Source, cfg.Uploads = backend.New(routes), protocol.New(routes)
+		cfg.Backends.Register(backend.Fixed(web.New(routes)), "http", "https")
 		w.result = func(s *scenario) ([]byte, bool) { return s.uploaded(s.name) }
 		return func(s *scenario, spec *request.Spec) {
 			spec.Destination, spec.Outgoing.Protocol = url+"/"+s.name, remote.ProtocolPut

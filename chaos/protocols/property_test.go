@@ -23,6 +23,8 @@ import (
 	"godwit/internal/network"
 	"godwit/internal/network/egress"
 	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
 	"godwit/storage/dir"
 	"godwit/storage/storagetest"
 	"godwit/transfer"
@@ -93,9 +95,10 @@ func (p subject) run(t *testing.T, cases int) {
 	}
 	cfg := actors.Config{
 		Node: "n1", Incarnation: "1", Records: storagetest.NewMemory(), Sealer: actorstest.Sealer{},
-		Objects: map[string]storage.ObjectStore{"file": files}, Buffers: buffers,
+		Backends: &backend.Resolver{}, Buffers: buffers,
 		Slots: atOnce, HostConnections: 4 * atOnce, LeaseTimeout: time.Hour, Random: func() float64 { return 0 },
 	}
+	cfg.Backends.Register(backend.Fixed(file.New(files)), "file")
 	address := p.start(w, &cfg)
 	sys, err := actors.Start(t.Context(), cfg)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"godwit/actors"
-	"godwit/storage/backend"
+	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/s3"
 	"godwit/storage/s3/s3test"
 	"godwit/transfer/request"
@@ -64,7 +64,7 @@ func useS3(w *world, cfg *actors.Config, url string) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	cfg.Objects["s3"], cfg.Source = objects, backend.New(w.routes())
+	cfg.Backends.Register(s3backend.Driver(objects), "s3")
 }
 
 var s3Up = subject{

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"godwit/actors"
+	"godwit/storage/backend"
 	"godwit/storage/backend/sftp"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -72,7 +73,7 @@ func startSFTP(w *world, cfg *actors.Config) func(*scenario, *request.Spec) stri
 	address := w.listen(func(c net.Conn) { serveSSH(w, c, config) })
 	client := sftp.New(sftp.Config{Endpoint: w.network})
 	w.Cleanup(client.Close)
-	cfg.Source, cfg.Uploads = client, client
+	cfg.Backends.Register(backend.Fixed(client), "sftp")
 	return func(s *scenario, spec *request.Spec) string {
 		user := "plain"
 		if spec.Direction == request.Upload && s.offersSync() {

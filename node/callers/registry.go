@@ -7,19 +7,19 @@ import (
 	"sync"
 
 	"godwit/actors/places"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
-// Opener makes the stores and clients for the settings of a command. The returned function closes
-// their idle connections.
-type Opener func(Settings, Secrets) (places.Stores, func(), error)
+// Opener makes the backends for the settings of a command.
+type Opener func(Settings, Secrets) (*backend.Resolver, error)
 
 // Registry knows the commands of a node and the transfers that each works on. It implements
 // [places.Callers] and is safe for concurrent use.
 type Registry struct {
 	open Opener
 	// nobody has no credentials of any command.
-	nobody places.Stores
+	nobody *backend.Resolver
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
@@ -30,31 +30,31 @@ type Registry struct {
 type caller struct {
 	id       string
 	settings Settings
-	stores   places.Stores
+	backends *backend.Resolver
 }
 
-// NewRegistry returns a Registry without commands. Nobody are the stores for work that no command is
+// NewRegistry returns a Registry without commands. Nobody are the backends for work that no command is
 // present for.
-func NewRegistry(open Opener, nobody places.Stores) *Registry {
+func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	return &Registry{open: open, nobody: nobody, attached: map[string]*caller{}, workers: map[string][]*caller{}}
 }
 
 // Attach adds a command and returns the value of [Header] for its requests, and a function to call
 // when the command has ended.
 func (r *Registry) Attach(settings Settings, secrets Secrets) (id string, detach func(), err error) {
-	stores, closeIdle, err := r.open(settings, secrets)
+	backends, err := r.open(settings, secrets)
 	if err != nil {
 		return "", nil, err
 	}
 	id = rand.Text()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.attached[id] = &caller{id: id, settings: settings, stores: stores}
+	r.attached[id] = &caller{id: id, settings: settings, backends: backends}
 	return id, func() {
 		r.mu.Lock()
 		delete(r.attached, id)
 		r.mu.Unlock()
-		closeIdle()
+		backends.Close()
 	}, nil
 }
 
@@ -74,29 +74,29 @@ func callerOf(ctx context.Context) *caller {
 }
 
 // OfRequest implements [places.Callers].
-func (r *Registry) OfRequest(ctx context.Context) places.Stores {
+func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	if c := callerOf(ctx); c != nil {
-		return c.stores
+		return c.backends
 	}
 	return r.nobody
 }
 
-// OfTransfer implements [places.Callers]. In order of precedence the stores are those of a running
+// OfTransfer implements [places.Callers]. In order of precedence the backends are those of a running
 // command that works on the transfer, of a running command with the settings that the transfer was
 // created with, and of a command that worked on it until it ended.
-func (r *Registry) OfTransfer(spec *request.Spec) (stores places.Stores, found bool) {
+func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// A stranger is among the workers while its request for the same ID is being refused.
 	workers := slices.DeleteFunc(slices.Clone(r.workers[spec.ID]), func(c *caller) bool { return c.isStranger(spec) })
 	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
-		return workers[i].stores, true
+		return workers[i].backends, true
 	}
 	var fallback *caller
 	for _, c := range r.attached {
 		switch f := c.settings.fingerprint(spec); {
 		case f == spec.Settings:
-			return c.stores, true
+			return c.backends, true
 		case f.Identity != "" && f.Identity == spec.Settings.Identity:
 			fallback = c
 		case spec.Settings == request.Fingerprint{} && !c.namesOtherServer(spec): // a record of an earlier version
@@ -105,9 +105,9 @@ func (r *Registry) OfTransfer(spec *request.Spec) (stores places.Stores, found b
 	}
 	switch {
 	case len(workers) > 0:
-		return workers[0].stores, true
+		return workers[0].backends, true
 	case fallback != nil:
-		return fallback.stores, true
+		return fallback.backends, true
 	}
 	return r.nobody, false
 }
@@ -116,7 +116,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (stores places.Stores, found b
 func (r *Registry) isAttached(c *caller) bool { return r.attached[c.id] == c }
 
 func (c *caller) namesOtherServer(spec *request.Spec) bool {
-	return places.IsOtherServer(spec.Site, c.stores.SiteOf(spec))
+	return places.IsOtherServer(spec.Site, places.Stores{Backends: c.backends}.SiteOf(spec))
 }
 
 // assign records that a command works on a transfer. Unless first is set, commands that already work

@@ -4,8 +4,10 @@ import (
 	"context"
 	"testing"
 
+	"godwit/actors/actorstest"
 	"godwit/actors/places"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
 
@@ -15,13 +17,13 @@ type named struct {
 	name string
 }
 
-func storesOf(name string) places.Stores {
-	return places.Stores{Objects: map[string]storage.ObjectStore{"file": named{name: name}}}
+func storesOf(name string) *backend.Resolver {
+	return actorstest.Backends(nil, map[string]storage.ObjectStore{"file": named{name: name}})
 }
 
 func TestWhoseSettingsATransferGets(t *testing.T) {
-	r := NewRegistry(func(s Settings, _ Secrets) (places.Stores, func(), error) {
-		return storesOf(s.SSH.User), func() {}, nil
+	r := NewRegistry(func(s Settings, _ Secrets) (*backend.Resolver, error) {
+		return storesOf(s.SSH.User), nil
 	}, storesOf("nobody"))
 	attach := func(user string) (*caller, func()) {
 		id, detach, err := r.Attach(Settings{SSH: SSH{User: user}}, Secrets{})
@@ -35,7 +37,7 @@ func TestWhoseSettingsATransferGets(t *testing.T) {
 	want := func(when, name string) {
 		t.Helper()
 		stores, found := r.OfTransfer(spec)
-		if got := stores.Objects["file"].(named).name; got != name || found != (name != "nobody") {
+		if got := (places.Stores{Backends: stores}).At("file:///").(named).name; got != name || found != (name != "nobody") {
 			t.Errorf("%s: %s, %v, want %s", when, got, found, name)
 		}
 	}

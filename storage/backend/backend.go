@@ -2,9 +2,14 @@ package backend
 
 import (
 	"context"
+	"io/fs"
 	"iter"
 	"time"
 
+	"godwit/storage"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
 
@@ -16,6 +21,15 @@ type Location struct {
 	Headers []remote.Header
 	// Network has the proxies, TLS and SSH settings for the server.
 	Network remote.Network
+	// Site is the S3 server, as storage.Sited names it; "" for the server of the current settings.
+	Site string
+	// Admitted reports that the access rules were applied already, as for the URLs of a transfer.
+	Admitted bool
+}
+
+// Request returns a request for the whole content of any version.
+func (l Location) Request() Request {
+	return Request{URL: l.URL, Headers: l.Headers, Network: l.Network, Length: content.UnknownSize, Size: content.UnknownSize}
 }
 
 // Info describes a file or folder.
@@ -31,14 +45,46 @@ type Info struct {
 	Precision time.Duration
 	// ETag changes whenever the content changes; "" if the server reports none.
 	ETag string
+
+	// Only Stat sets the fields below.
+
+	// Validator, passed to Open, requests this version.
+	Validator content.Validator
+	// Changed is when anything about a local file changed last, and Mode has its permissions. Both
+	// are zero for other places.
+	Changed time.Time
+	Mode    fs.FileMode
 }
 
 // Backend reads the files of one kind of place. Errors are of type *errcode.Error.
 type Backend interface {
+	// Stat describes a file without reading it. A missing file is an error.
+	Stat(ctx context.Context, at Location) (Info, error)
 	// Open returns a range of a file, or fails with source.changed unless the content has the
 	// requested version. The body returns io.EOF only after the server has confirmed that the
 	// range is complete.
 	Open(ctx context.Context, req Request) (*Response, error)
+}
+
+// PartWriter is a Backend that builds files from parts, which are written in any order.
+type PartWriter interface {
+	// Parts returns the store that builds and publishes files, and reads them back to resume.
+	Parts() storage.ObjectStore
+}
+
+// StreamWriter is a Backend that sends files as a stream and resumes at the offset of the server.
+// Its methods do not retry. A nil Failure is success.
+type StreamWriter interface {
+	// Probe chooses the protocol of an upload.
+	Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure)
+	// OpenSession creates the place on the server that receives the content, if the protocol has one.
+	OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure)
+	// FindSession asks how much of the content the server has.
+	FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure)
+	// Send sends the content from an offset on, and publishes the file.
+	Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
+	// Discard deletes an unfinished session. A missing session is no error.
+	Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error
 }
 
 // ListOptions select the entries of a listing.
@@ -60,4 +106,10 @@ type Lister interface {
 type Remover interface {
 	// Remove removes a file, never a folder. A missing file is no error.
 	Remove(ctx context.Context, at Location) error
+}
+
+// Copier is a Backend whose server copies files itself.
+type Copier interface {
+	// Copy copies a file to another place on the same server, and describes the copy.
+	Copy(ctx context.Context, from, to Location) (Info, error)
 }

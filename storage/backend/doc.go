@@ -1,17 +1,7 @@
-// Package backend reads sources: over HTTP/1.1 and HTTP/2 itself, and it says what clients
-// of other protocols are asked and answer.
+// Package backend is the contract for every place that holds files: folders, S3, and HTTP, SFTP and
+// FTP servers. The packages below it implement the contract, and package backendtest checks them.
 //
-// [Client.Open] turns a [Request] for a range into a [Response] whose bytes are
-// known to belong to the content that was asked for, or into an *errcode.Error. It
-// delivers no bytes of an answer that contradicts itself, sends credentials only to
-// the origin that they were given for, and connects to no address that the policy of
-// package egress denies. It does not retry.
-//
-// # Redirects
-//
-// Package net/http would send credentials on to subdomains, other ports and other
-// schemes, so redirect.go follows redirects itself. Each Open starts again from
-// Request.URL: a redirect target is often a signed address that expires while the
-// transfer lives, and the original one knows where the content is now. That costs
-// one round trip a part, which 16 MiB parts make small.
+// Every [Backend] describes and reads files. What else a place can do is expressed by the optional
+// interfaces [PartWriter], [StreamWriter], [Lister], [Remover] and [Copier]. A [Resolver] is the only
+// way to get a Backend.
 package backend

@@ -24,6 +24,11 @@ var errStalled = errors.New("no bytes for a minute")
 // Open implements [storage.ObjectStore]. ErrInvalid when offset is negative or
 // after the end.
 func (s *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+	return s.OpenRange(ctx, name, offset, storage.UnknownSize)
+}
+
+// OpenRange implements [storage.RangeOpener]. A negative length reads to the end.
+func (s *Objects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, storage.ObjectInfo, error) {
 	const op = "open"
 	bucket, key, err := s.split(op, name)
 	switch {
@@ -36,7 +41,7 @@ func (s *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadC
 	var info storage.ObjectInfo
 	err = s.withChecksum(func(wanted bool) error {
 		return retry(ctx, func() (err error) {
-			body, info, err = s.get(ctx, name, bucket, key, offset, wanted)
+			body, info, err = s.get(ctx, name, bucket, key, offset, length, wanted)
 			return err
 		})
 	})
@@ -61,16 +66,16 @@ func (s *Objects) openEnd(ctx context.Context, name string, offset int64) (io.Re
 }
 
 // get sends one GET and returns its body, with a timeout for stalls.
-func (s *Objects) get(ctx context.Context, name, bucket, key string, offset int64, checksum bool) (io.ReadCloser, storage.ObjectInfo, error) {
+func (s *Objects) get(ctx context.Context, name, bucket, key string, offset, length int64, checksum bool) (io.ReadCloser, storage.ObjectInfo, error) {
 	const op = "open"
 	var opts minio.GetObjectOptions
 	if checksum {
 		opts.Set(headerMode, "ENABLED")
 	}
-	if offset > 0 {
-		if err := opts.SetRange(offset, 0); err != nil {
-			return nil, storage.ObjectInfo{}, invalid(op, name, "offset is not valid")
-		}
+	if length > 0 {
+		opts.Set("Range", fmt.Sprintf("bytes=%d-%d", offset, offset+length-1))
+	} else if offset > 0 {
+		opts.Set("Range", fmt.Sprintf("bytes=%d-", offset))
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	stallTimer := time.AfterFunc(readStall, func() { cancel(errStalled) })
@@ -84,16 +89,16 @@ func (s *Objects) get(ctx context.Context, name, bucket, key string, offset int6
 	}
 	stream := &stream{body: body, ctx: ctx, cancel: cancel, stallTimer: stallTimer, name: name}
 	info := objectInfo(found)
-	if info.Size, err = s.position(stream, info, header.Get("Content-Range"), offset); err != nil {
+	if info.Size, err = s.position(stream, info, header.Get("Content-Range"), offset, length); err != nil {
 		_ = stream.Close() // the response is of no use
 		return nil, storage.ObjectInfo{}, err
 	}
 	return stream, info, nil
 }
 
-// position prepares the body of a response to be read from offset to the end of the object, and
-// returns the size of the object.
-func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange string, offset int64) (size int64, err error) {
+// position prepares the body of a response to be read from offset on, and returns the size of the
+// object. If the server has ignored the range, the body continues to the end of the object.
+func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange string, offset, length int64) (size int64, err error) {
 	unusable := func(err error) error {
 		return &storage.Error{Op: "open", Name: body.name, Kind: storage.ErrUnavailable, Err: err}
 	}
@@ -101,7 +106,9 @@ func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange s
 		if size, err = rangeTotal(contentRange, offset); err != nil {
 			return 0, unusable(err)
 		}
-		body.left = size - offset
+		if body.left = size - offset; length > 0 {
+			body.left = min(body.left, length)
+		}
 		return size, nil
 	}
 	if size = info.Size; size < 0 { // a chunked response
@@ -144,7 +151,7 @@ type stream struct {
 	cancel     context.CancelCauseFunc
 	stallTimer *time.Timer
 	name       string
-	// left is the number of bytes up to the end of the object.
+	// left is the number of bytes up to the end of the response.
 	left int64
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/jlaffaye/ftp"
 
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -19,14 +20,14 @@ const (
 	closeTimeout   = 5 * time.Second
 )
 
-// body reads a file from an offset on. It implements backend.FileStream.
+// body reads a file from an offset on. It implements fileserver.FileStream.
 type body struct {
 	// ctx bounds the reading.
 	ctx    context.Context
 	client *Client
 	conn   *conn
 	path   string
-	info   backend.File
+	info   fileserver.File
 	// data is nil if no content was requested; ended: it is closed.
 	data  *ftp.Response
 	ended bool
@@ -47,7 +48,7 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	}
 	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
 	// with 550 for files that they send.
-	if info == backend.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && req.Size >= 0 {
+	if info == fileserver.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && req.Size >= 0 {
 		return nil, refusal
 	}
 	r, e := info.Answer(req)
@@ -112,19 +113,19 @@ func (b *body) endsAt(size int64) bool {
 // brokenOff returns the error for a transfer that the server has not confirmed.
 func brokenOff(err error) error {
 	if codeOf(err) == 0 {
-		return backend.ConnectionLost(err)
+		return fileserver.ConnectionLost(err)
 	}
 	return errcode.Errorf(errcode.Reset, "the server aborted the transfer: %s", replyOf(err))
 }
 
-// Stat implements backend.FileStream.
-func (b *body) Stat() (backend.File, error) {
+// Stat implements fileserver.FileStream.
+func (b *body) Stat() (fileserver.File, error) {
 	defer b.within(confirmTimeout)()
 	_ = b.end() // an aborted transfer is expected, and a lost connection fails the next command
 	now, refusal, err := b.conn.stat(b.path)
 	switch {
 	case err != nil:
-		return now, refused(backend.ConnectionLost(err))
+		return now, refused(fileserver.ConnectionLost(err))
 	case now != b.info && codeOf(refusal)/100 == 4:
 		return now, refused(refusal)
 	}

@@ -1,6 +1,6 @@
 // Package ftp reads files from FTP servers, with or without TLS.
 //
-// [Client.Open] is what backend.Client.Open is for HTTP. Size and modification time are
+// [Client.Open] is what web.Client.Open is for HTTP. Size and modification time are
 // all that tells one version of a file from another; both are compared when a file is
 // opened and again after its last byte.
 //
@@ -46,6 +46,11 @@ func New(config network.Config) *Client {
 		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
 		idle:       map[account][]*conn{},
 	}
+}
+
+// Stat implements [backend.Backend].
+func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c, at)
 }
 
 // Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading

@@ -18,6 +18,7 @@ import (
 	"godwit/internal/network"
 	"godwit/panics"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -85,8 +86,8 @@ func (c *conn) note(err error) {
 
 // stat asks for the size and the modification time of a file. Refusal is the server's last negative
 // reply, which leaves that value unknown; err is a failure of the connection.
-func (c *conn) stat(path string) (found backend.File, refusal, err error) {
-	found = backend.UnknownFile
+func (c *conn) stat(path string) (found fileserver.File, refusal, err error) {
+	found = fileserver.UnknownFile
 	// ask reports whether a command has returned a value. A reply that cannot be parsed has none.
 	ask := func(failure error) bool {
 		var number *strconv.NumError

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/panics"
-	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -16,13 +16,13 @@ import (
 const drainTimeout = time.Second
 
 // body reads a file from an offset on, with several requests under way at any time. It implements
-// backend.FileStream.
+// fileserver.FileStream.
 type body struct {
 	// ctx bounds the reading.
 	ctx    context.Context
 	client *Client
 	*handle
-	info backend.File
+	info fileserver.File
 	// retain: Close keeps the file open for further ranges.
 	retain bool
 	// at is the next byte to deliver, next the next byte to request. Requests stop at horizon, the
@@ -87,7 +87,7 @@ func (b *body) advance() error {
 	case err == nil, isEnd(err):
 		return err
 	}
-	return refused(backend.ConnectionLost(err), "")
+	return refused(fileserver.ConnectionLost(err), "")
 }
 
 // isEnd reports whether err is the server's status for the end of a file. The errors of a broken
@@ -109,7 +109,7 @@ func (b *body) confirmEarlyEnd() error {
 	case err == nil:
 		return errcode.Errorf(errcode.Reset, "the server reported the end of the file %d bytes early", b.info.Size-at)
 	}
-	return refused(backend.ConnectionLost(err), "")
+	return refused(fileserver.ConnectionLost(err), "")
 }
 
 // request requests the next block. Servers in front of object stores need the requests in order.
@@ -134,12 +134,12 @@ func (b *body) release() {
 	}
 }
 
-// Stat implements backend.FileStream.
-func (b *body) Stat() (backend.File, error) {
+// Stat implements fileserver.FileStream.
+func (b *body) Stat() (fileserver.File, error) {
 	ctx, cancel := context.WithTimeout(b.ctx, openTimeout)
 	defer cancel()
 	now, err := b.stat(ctx)
-	return now, backend.ConnectionLost(err)
+	return now, fileserver.ConnectionLost(err)
 }
 
 // Close implements io.Closer.

@@ -1,6 +1,6 @@
 // Package sftp reads files from SFTP servers, and writes them there.
 //
-// [Client] has the methods of backend.Client for downloads and of protocol.Client for uploads.
+// [Client] has the methods of web.Client for downloads and of protocol.Client for uploads.
 // Size and modification time are all that tells one version of a file from another; both are
 // compared when a file is opened and again after its last byte. A file ends where the server
 // reports its end, whatever size it has reported.
@@ -24,6 +24,7 @@ import (
 
 	"godwit/internal/network"
 	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -69,6 +70,11 @@ func New(config Config) *Client {
 		idle: map[account][]*session{}, links: map[account][]*link{}, turns: map[string]chan struct{}{},
 		retained: map[download][]*handle{},
 	}
+}
+
+// Stat implements [backend.Backend].
+func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c, at)
 }
 
 // Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading
@@ -125,7 +131,7 @@ func (c *Client) head(ctx context.Context, req backend.Request, file download) (
 		attributes, err = s.sftp.Stat(file.path)
 		return err
 	})
-	info := backend.UnknownFile
+	info := fileserver.UnknownFile
 	if err == nil {
 		c.give(s)
 		info, err = describe(attributes)
@@ -168,7 +174,7 @@ func (c *Client) get(ctx, soon context.Context, req backend.Request, file downlo
 }
 
 // openFile opens and describes a file, or takes a handle that was retained for it.
-func (c *Client) openFile(ctx context.Context, file download) (*handle, backend.File, error) {
+func (c *Client) openFile(ctx context.Context, file download) (*handle, fileserver.File, error) {
 	for h := c.takeRetained(file); h != nil; h = c.takeRetained(file) {
 		if info, err := h.stat(ctx); err == nil {
 			return h, info, nil
@@ -181,7 +187,7 @@ func (c *Client) openFile(ctx context.Context, file download) (*handle, backend.
 		return err
 	})
 	if err != nil {
-		return nil, backend.File{}, err
+		return nil, fileserver.File{}, err
 	}
 	h.session = s
 	info, err := h.stat(ctx)

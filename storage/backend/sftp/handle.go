@@ -8,7 +8,7 @@ import (
 	"github.com/pkg/sftp"
 
 	"godwit/panics"
-	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
 
@@ -27,7 +27,7 @@ type download struct {
 }
 
 // stat describes an open file. Servers may refuse FSTAT, STAT or both.
-func (h *handle) stat(ctx context.Context) (backend.File, error) {
+func (h *handle) stat(ctx context.Context) (fileserver.File, error) {
 	var info fs.FileInfo
 	err := within(ctx, func() (err error) {
 		if info, err = h.file.Stat(); isRefusal(err) {
@@ -37,19 +37,19 @@ func (h *handle) stat(ctx context.Context) (backend.File, error) {
 	})
 	switch {
 	case isRefusal(err):
-		return backend.UnknownFile, nil
+		return fileserver.UnknownFile, nil
 	case err != nil:
-		return backend.File{}, err
+		return fileserver.File{}, err
 	}
 	return describe(info)
 }
 
 // describe converts the attributes of a file. The library reports a missing size or time as 0.
-func describe(info fs.FileInfo) (backend.File, error) {
+func describe(info fs.FileInfo) (fileserver.File, error) {
 	if !info.Mode().IsRegular() {
-		return backend.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
+		return fileserver.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
 	}
-	found := backend.File{Size: max(info.Size(), 0)}
+	found := fileserver.File{Size: max(info.Size(), 0)}
 	if info.ModTime().Unix() > 0 {
 		found.Modified = info.ModTime()
 	}

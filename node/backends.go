@@ -1,0 +1,42 @@
+package node
+
+import (
+	"godwit/internal/network"
+	"godwit/node/callers"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/backend/ftp"
+	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/backend/sftp"
+	"godwit/storage/backend/web"
+	"godwit/storage/dir"
+	"godwit/storage/s3"
+	"godwit/transfer/errcode"
+)
+
+// SSH is what a person has set up for ssh, and what a service is given for SFTP.
+type SSH = callers.SSH
+
+// newResolver registers all backends with the settings of the node or of one command. Files is nil
+// if the node may use no files.
+func (n *Node) newResolver(routes *network.Routes, ssh SSH, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
+	config := routes.Config()
+	r := &backend.Resolver{Rules: n.checkURL}
+	if files != nil {
+		r.Register(backend.Fixed(file.New(files)), "file")
+	}
+	r.Register(s3backend.Driver(objects), "s3")
+	r.RegisterClient(web.New(routes), "http", "https")
+	r.RegisterClient(ftp.New(config), "ftp", "ftps")
+	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
+	return r
+}
+
+// checkURL applies the access rules to a URL that a request names outside of a transfer.
+func (n *Node) checkURL(url string) *errcode.Error {
+	e := n.access.CheckURL(url)
+	if e != nil {
+		e.Op = "open"
+	}
+	return e
+}

@@ -1,0 +1,57 @@
+package backend
+
+import (
+	"context"
+	"errors"
+
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// StoreError converts an error of a store.
+func StoreError(err error) *errcode.Error {
+	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "the store does not answer"}
+	var se *storage.Error
+	if !errors.As(err, &se) {
+		if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+			return e
+		}
+		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
+	}
+	e.Op, e.Subject = se.Op, se.Name
+	e.Message = se.Error()
+	switch se.Kind {
+	case storage.ErrDenied:
+		e.Code = errcode.StoreDenied
+	case storage.ErrFull:
+		e.Code, e.Message = errcode.StoreFull, "there is no space left where "+se.Name+" is to be stored"
+	case storage.ErrGone:
+		e.Message = "the data folder, which holds all records, was removed while it was in use"
+	case storage.ErrNotFolder:
+		e.Code, e.Message = errcode.PathInvalid, "a part of this path is no folder"
+	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
+		e.Code = errcode.StoreInvalid
+		switch {
+		case errors.Is(err, storage.ErrOutside):
+			e.Code, e.Message = errcode.PathDenied, "a link on this path leads out of the folders that may be used: name the real path"
+		case errors.Is(err, storage.ErrNotFile):
+			e.Code, e.Message = errcode.PathInvalid, "what is at this path is no regular file, but a folder, a pipe or a device"
+		}
+	case storage.ErrExists:
+		e.Code = errcode.DestExists
+	case storage.ErrCorrupt:
+		e.Code = errcode.StoreCorrupt
+	case storage.ErrNoUpload, storage.ErrPartLost:
+		e.Code = errcode.UploadLost
+	}
+	return e
+}
+
+// AsError returns err as an error with a code.
+func AsError(err error) *errcode.Error {
+	var te *errcode.Error
+	if errors.As(err, &te) {
+		return te
+	}
+	return StoreError(err)
+}

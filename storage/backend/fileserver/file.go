@@ -1,0 +1,58 @@
+// Package fileserver has what the backends of SFTP and FTP share: size and modification time are the
+// only version of a file, and the size that a server reports may be wrong.
+package fileserver
+
+import (
+	"net/http"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// File is what a server says of one.
+type File struct {
+	// Size is in bytes, or content.UnknownSize.
+	Size int64
+	// Modified is zero where the server does not say it.
+	Modified time.Time
+}
+
+// UnknownFile is a file of which the server reports nothing.
+var UnknownFile = File{Size: content.UnknownSize}
+
+// Answer makes the answer to a request of a file, without its body, or says why it is not
+// the one that is wanted. Size and time are all that tells versions apart.
+func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
+	now := time.Now().UTC().Truncate(time.Second)
+	r := &backend.Response{
+		Shown:     remote.Response{ActualURL: locator.RedactURL(req.URL)},
+		Validator: content.Validator{Date: now},
+		Size:      f.Size, Offset: req.Offset, Length: f.Size - req.Offset, Ranges: true, ModTime: f.Modified,
+	}
+	if !f.Modified.IsZero() {
+		r.Validator.LastModified = f.Modified.UTC().Format(http.TimeFormat)
+		r.Shown.Headers = []remote.Header{{Name: "Last-Modified", Value: r.Validator.LastModified}}
+	}
+	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
+		return nil, e
+	}
+	if backend.LacksVersion(req.Validator, r.Validator) || req.Size >= 0 && f.Size < 0 {
+		return nil, errcode.Errorf(errcode.Range, "the server does not report the size and the modification time that it reported before")
+	}
+	if f.Size >= 0 && (req.Size >= 0 && req.Size != f.Size || req.Offset > f.Size) {
+		return nil, backend.Changed("its size is another")
+	}
+	if f.Size < 0 || req.Whole && !req.DescribesOnly() {
+		r.Size, r.Offset, r.Length, r.Ranges = content.UnknownSize, 0, content.UnknownSize, false
+	} else if req.Length >= 0 {
+		r.Length = min(r.Length, req.Length)
+	}
+	if req.DescribesOnly() {
+		r.Length = 0
+	}
+	return r, nil
+}

@@ -1,0 +1,171 @@
+package fileserver
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// The size that an SFTP or FTP server reports is a hint: gateways, mainframes and generated files
+// report 0, too little, too much or nothing. A file ends where the protocol says so.
+
+// smallFile is the reported size up to which a file is read before its response is returned. The
+// response then has the true size, and no second request is needed if the hint was wrong.
+const smallFile = 256 << 10
+
+// FileStream reads an open file on an SFTP or FTP server, from the offset of its response on.
+type FileStream interface {
+	// Read returns io.EOF only after the server has confirmed the end of the file.
+	network.Stream
+	// Stat ends the reading and describes the file again. The result is UnknownFile if the server does
+	// not describe the file, as a mailbox that has handed the file out.
+	Stat() (File, error)
+}
+
+// Small reports whether a file is read at once when it is opened.
+func (f File) Small() bool { return f.Size <= smallFile }
+
+// ReadsToEnd reports whether the body of a response is read up to the end of the file.
+func (f File) ReadsToEnd(r *backend.Response) bool {
+	return r.Length == content.UnknownSize || r.Offset+r.Length == f.Size
+}
+
+// Deliver sets the body of a response that Answer has made. The body delivers the last byte of the
+// file only after the server has confirmed the end and the file is known to be unchanged. Deliver
+// may correct the size in the response. It closes the stream if it fails.
+func (f File) Deliver(ctx context.Context, t *network.Transport, host string, req backend.Request, r *backend.Response, s FileStream) *errcode.Error {
+	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length}
+	small := r.Offset == 0 && f.Small() && f.ReadsToEnd(r) && !req.DescribesOnly()
+	length := r.Length
+	r.ReportedSize = f.Size
+	if small || length == content.UnknownSize {
+		b.end, length = content.UnknownSize, content.UnknownSize
+	}
+	r.Body = t.Watch(ctx, host, length, b)
+	if !small {
+		return nil
+	}
+	return readAhead(ctx, host, r)
+}
+
+// readAhead reads a file that is reported to be small, and sets the size that it really has.
+func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.Error {
+	var head bytes.Buffer
+	head.Grow(int(max(r.Size, 0)) + bytes.MinRead)
+	n, err := head.ReadFrom(io.LimitReader(r.Body, smallFile+1))
+	rest := r.Body
+	switch {
+	case err == nil && n <= smallFile:
+		_ = rest.Close() // the content is complete
+		r.Ranges = r.Ranges && n == r.Size
+		r.Size, r.Length, r.Body = n, n, io.NopCloser(&head)
+		return nil
+	case err == nil:
+		r.Size, r.Length, r.Ranges = content.UnknownSize, content.UnknownSize, false
+	case n >= r.Size:
+		_ = rest.Close()
+		return network.Describe(ctx, err, host)
+	}
+	// After an error the bytes are delivered all the same, so that the download can resume behind
+	// them. The rest of the body repeats the error.
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(&head, rest), rest}
+	return nil
+}
+
+// fileBody delivers a range of a file.
+type fileBody struct {
+	FileStream
+	// file is what the server reported when the file was opened.
+	file File
+	// at is the next byte. End is the end of the range, or content.UnknownSize if the file is read
+	// to its end whatever its size.
+	at, end int64
+}
+
+// Read implements io.Reader.
+func (b *fileBody) Read(p []byte) (int, error) {
+	if b.at == b.end {
+		return 0, io.EOF
+	}
+	if b.end != content.UnknownSize {
+		p = p[:min(int64(len(p)), b.end-b.at)]
+	}
+	n, err := b.FileStream.Read(p)
+	b.at += int64(n)
+	switch {
+	case isEnd(err) && (b.end == content.UnknownSize || b.at == b.end):
+		err = b.checkUnchanged()
+	case isEnd(err):
+		err = b.wrongSize("less")
+	case err != nil:
+	case b.at == b.end && b.end == b.file.Size:
+		err = b.checkEnd()
+	default:
+		return n, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	b.end = b.at
+	return n, io.EOF
+}
+
+// isEnd reports whether err is the confirmed end of a file. The errors of a broken connection may
+// wrap io.EOF.
+func isEnd(err error) bool {
+	return err == io.EOF //nolint:errorlint // see above
+}
+
+// checkEnd checks that the file ends at its reported size.
+func (b *fileBody) checkEnd() error {
+	n, err := io.ReadFull(b.FileStream, make([]byte, 1))
+	switch {
+	case n > 0:
+		return b.wrongSize("more")
+	case !isEnd(err):
+		return err
+	}
+	return b.checkUnchanged()
+}
+
+// checkUnchanged checks that the server still reports what it did when the file was opened.
+func (b *fileBody) checkUnchanged() error {
+	if b.file == UnknownFile {
+		return nil
+	}
+	now, err := b.Stat()
+	if err != nil || now == UnknownFile {
+		return err
+	}
+	if b.file.Size >= 0 && now.Size != b.file.Size || !b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified) {
+		return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")
+	}
+	return nil
+}
+
+// wrongSize returns the error for a file that does not end at its reported size.
+func (b *fileBody) wrongSize(sent string) error {
+	if err := b.checkUnchanged(); err != nil {
+		return err
+	}
+	return errcode.Errorf(errcode.WrongSize, "the server reports a size of %d bytes, but sends %s", b.file.Size, sent)
+}
+
+// ConnectionLost wraps the error of a broken connection so that no reader takes it for the end of a
+// file.
+func ConnectionLost(err error) error {
+	if !errors.Is(err, io.EOF) {
+		return err
+	}
+	return fmt.Errorf("the server closed the connection: %w", io.ErrUnexpectedEOF)
+}

@@ -1,0 +1,73 @@
+package backend
+
+import (
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// A Driver returns the backend for a location, with the settings and credentials of the location.
+// A Driver does not block. Its errors are of type *errcode.Error.
+type Driver func(at Location) (Backend, error)
+
+// Fixed returns a Driver that uses one backend for all locations.
+func Fixed(b Backend) Driver {
+	return func(Location) (Backend, error) { return b, nil }
+}
+
+// Resolver finds the backend for a location. A service has one Resolver; a node that commands share
+// has one for each command, with the settings of that command. The zero value has no backends.
+// After the last Register a Resolver is safe for concurrent use.
+type Resolver struct {
+	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
+	Rules func(url string) *errcode.Error
+
+	drivers map[string]Driver
+	closers []func()
+}
+
+// Register sets the driver for URL schemes.
+func (r *Resolver) Register(d Driver, schemes ...string) {
+	if r.drivers == nil {
+		r.drivers = map[string]Driver{}
+	}
+	for _, scheme := range schemes {
+		r.drivers[scheme] = d
+	}
+}
+
+// Client is a Backend that reaches many servers and keeps idle connections to them.
+type Client interface {
+	Backend
+	// Close closes the idle connections.
+	Close()
+}
+
+// RegisterClient registers a client for URL schemes. [Resolver.Close] closes the client.
+func (r *Resolver) RegisterClient(c Client, schemes ...string) {
+	r.Register(Fixed(c), schemes...)
+	r.closers = append(r.closers, c.Close)
+}
+
+// Resolve returns the backend for a location. It fails with url.scheme if there is no driver for the
+// location, and with the error of the rules unless the location is admitted.
+func (r *Resolver) Resolve(at Location) (Backend, error) {
+	if r.Rules != nil && !at.Admitted {
+		if e := r.Rules(at.URL); e != nil {
+			return nil, e
+		}
+	}
+	scheme, _, _ := strings.Cut(at.URL, "://")
+	driver := r.drivers[scheme]
+	if driver == nil {
+		return nil, errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// URLs", scheme)
+	}
+	return driver(at)
+}
+
+// Close closes the idle connections of all clients.
+func (r *Resolver) Close() {
+	for _, closeIdle := range r.closers {
+		closeIdle()
+	}
+}

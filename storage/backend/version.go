@@ -1,0 +1,75 @@
+package backend
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// CheckVersion returns an error unless a response with the validator got belongs to the content that
+// want identifies.
+func CheckVersion(want, got content.Validator) *errcode.Error {
+	switch want.Change(got) {
+	case "":
+		return nil
+	case errcode.OtherCopy:
+		if want.OtherResource(got) {
+			return &errcode.Error{Code: errcode.OtherCopy, Message: "the server redirects to another URL than before"}
+		}
+		return &errcode.Error{Code: errcode.OtherCopy, Message: "the answer has another entity tag or encoding than the first one"}
+	}
+	return Changed("its validator is another")
+}
+
+// LacksVersion reports whether a response lacks the validator that an earlier response had, so that
+// its version is unknown.
+func LacksVersion(want, got content.Validator) bool {
+	if want.ETag != "" {
+		return got.ETag == ""
+	}
+	return want.LastModified != "" && got.LastModified == ""
+}
+
+// Changed returns the error for content that is not the requested version.
+func Changed(how string) *errcode.Error {
+	return &errcode.Error{
+		Code:    errcode.SourceChanged,
+		Message: "the content is not the one this transfer began with: " + how,
+	}
+}
+
+// selectors are query parameters that usually choose a file. All others are taken for parts of a
+// signature, which changes with each redirect.
+var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", "path", "version", "versionid", "generation"}
+
+// Identify returns what two URLs of the same resource have in common, whatever their signatures are.
+// It contains no secret.
+func Identify(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil || locator.InStore(rawURL) || locator.OnFileServer(rawURL) {
+		return locator.ShownLocation(rawURL)
+	}
+	return IdentifyURL(u)
+}
+
+// IdentifyURL is [Identify] for the parsed URL of an HTTP server.
+func IdentifyURL(u *url.URL) string {
+	query := u.Query()
+	for name := range query {
+		if !slices.Contains(selectors, strings.ToLower(name)) {
+			delete(query, name)
+		}
+	}
+	resource := locator.RedactURL(u.String())
+	if len(query) == 0 {
+		return resource
+	}
+	sum := sha256.Sum256([]byte(query.Encode()))
+	return resource + "?" + hex.EncodeToString(sum[:8])
+}

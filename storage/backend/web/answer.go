@@ -1,0 +1,168 @@
+package web
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// answer is what is judged of a response: everything but its body.
+type answer struct {
+	status int
+	header http.Header
+	// length is the body's, or content.UnknownSize.
+	length int64
+	// ranged tells that the request had a Range header, conditional that it had
+	// If-Range as well.
+	ranged, conditional bool
+	now                 time.Time
+	// resource is what the redirects led to (see content.Validator).
+	resource string
+}
+
+// judge decides whether an answer may be delivered for a request, and as what.
+// Servers say 200 and send a part, or say 206 and send everything: what the
+// headers say of the body counts more than the status.
+func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
+	if !hasContent(a.status) {
+		return nil, refused(req, a)
+	}
+	part := a.status == http.StatusPartialContent
+	if mediaType, _, _ := strings.Cut(a.header.Get("Content-Type"), ";"); (part || a.ranged) && strings.EqualFold(
+		strings.TrimSpace(mediaType), "multipart/byteranges") {
+		return nil, badRange("several ranges came where one was asked for")
+	}
+	cr, e := rangeOf(a)
+	switch {
+	case e != nil && a.ranged:
+		return nil, e
+	case e != nil && part && len(a.header["Content-Range"]) > 0:
+		return nil, badRange("a part came although the whole was asked for")
+	case e != nil, cr == nil:
+		return judgeWhole(req, a)
+	case cr.whole() && (!a.ranged || !part || req.Offset > 0):
+		a.length = cr.length() // the body may have none of its own
+		return judgeWhole(req, a)
+	case !a.ranged:
+		return nil, badRange("a part came although the whole was asked for")
+	}
+	return judgePart(req, a, *cr)
+}
+
+// rangeOf is which part of the content an answer holds, nil for one that has no
+// reason to be a part.
+func rangeOf(a *answer) (*contentRange, *errcode.Error) {
+	values := a.header.Values("Content-Range")
+	if len(values) == 0 && a.status != http.StatusPartialContent {
+		return nil, nil
+	}
+	if len(values) != 1 {
+		return nil, badRange(fmt.Sprintf("the answer has %d Content-Range headers", len(values)))
+	}
+	cr, ok := parseContentRange(values[0])
+	switch {
+	case !ok || cr.First < 0:
+		return nil, badRange("the answer's Content-Range is no range")
+	case a.length >= 0 && a.length != cr.length():
+		return nil, badRange("Content-Length and Content-Range contradict each other")
+	case a.length < 0 && (a.status != http.StatusPartialContent || encodingOf(a.header) != ""):
+		// It may be everything, or have been encoded on the way, so that the range
+		// counts other bytes.
+		return nil, badRange("the answer does not say how long it is")
+	}
+	return &cr, nil
+}
+
+// judgeWhole judges an answer that holds everything. At an offset it is returned
+// as what it is, the content from byte 0 with a validator of its own: the caller
+// decides.
+func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
+	r := response(a)
+	r.Size, r.Length = a.length, a.length
+	// Only GET has ranges (RFC 9110, section 14.2), whatever the answer says. Some
+	// servers answer a request for everything as if it had no range.
+	r.Ranges = req.Offset == 0 && (req.Method == "" || req.Method == http.MethodGet) &&
+		strings.EqualFold(a.header.Get("Accept-Ranges"), "bytes")
+	if req.Offset > 0 && a.ranged {
+		return r, nil
+	}
+	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
+		return nil, e
+	}
+	if req.Size >= 0 && r.Size >= 0 && req.Size != r.Size {
+		return nil, backend.Changed(fmt.Sprintf("it has %d bytes, not %d", r.Size, req.Size))
+	}
+	return r, nil
+}
+
+// errUnlabeled is the cause of refusing a part of which nothing tells the version.
+var errUnlabeled = errors.New("no validator")
+
+// judgePart judges a part (RFC 9110, section 15.3.7).
+func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Response, *errcode.Error) {
+	r := response(a)
+	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
+		return nil, e
+	}
+	if backend.LacksVersion(req.Validator, r.Validator) && !a.conditional {
+		e := badRange("the answer does not say of which version of the content it is")
+		e.Err = errUnlabeled
+		return nil, e
+	}
+	if e := checkTotal(req, cr); e != nil {
+		return nil, e
+	}
+	switch {
+	case cr.First != req.Offset:
+		return nil, badRange(fmt.Sprintf("the answer begins at byte %d, not %d", cr.First, req.Offset))
+	case req.Length >= 0 && cr.length() > req.Length:
+		return nil, badRange(fmt.Sprintf("the answer has %d bytes where %d were asked for", cr.length(), req.Length))
+	case cr.Total < 0 && req.Size < 0:
+		// More may follow, and only the length of the whole can tell.
+		return nil, badRange("the answer does not say of how many bytes it is a part")
+	}
+	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true
+	if r.Size = cr.Total; r.Size < 0 {
+		r.Size = req.Size
+	}
+	return r, nil
+}
+
+// checkTotal compares the total of a Content-Range, or how far it reaches when that is
+// not told. The same strong entity tag with another size is a lie, not a change.
+func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
+	total := max(cr.Total, cr.Last+1)
+	if req.Size < 0 || total == req.Size || cr.Total < 0 && total < req.Size {
+		return nil
+	}
+	text := fmt.Sprintf("it has %d bytes, not %d", total, req.Size)
+	if req.Validator.ETag != "" && req.Validator.Strong() {
+		return badRange("the answer contradicts an earlier one: " + text)
+	}
+	return backend.Changed(text)
+}
+
+// response is what every accepted answer has in common.
+func response(a *answer) *backend.Response {
+	r := &backend.Response{
+		Validator:   validatorOf(a.header, a.now),
+		Size:        content.UnknownSize,
+		Length:      content.UnknownSize,
+		ContentType: a.header.Get("Content-Type"),
+	}
+	r.Validator.Resource = a.resource
+	if t, err := http.ParseTime(r.Validator.LastModified); err == nil {
+		r.ModTime = t
+	}
+	return r
+}
+
+func badRange(message string) *errcode.Error {
+	return &errcode.Error{Code: errcode.Range, Message: message}
+}

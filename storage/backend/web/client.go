@@ -1,0 +1,228 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"strconv"
+	"time"
+
+	"golang.org/x/net/publicsuffix"
+
+	"godwit/internal/network"
+	"godwit/internal/network/answers"
+	"godwit/internal/network/location"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload/protocol"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// Client is the backend of HTTP servers. It is safe for concurrent use.
+type Client struct {
+	// StreamWriter speaks the upload protocols.
+	backend.StreamWriter
+	routes *network.Routes
+	config network.Config
+}
+
+// New returns a Client that reaches servers by these routes.
+func New(routes *network.Routes) *Client {
+	return &Client{StreamWriter: protocol.New(routes), routes: routes, config: routes.Config()}
+}
+
+// Close closes the idle connections.
+func (c *Client) Close() { c.routes.Close() }
+
+// Open asks for a range of a source and returns an answer that was checked
+// against the request. Errors are *errcode.Error; when ctx ended, they wrap its
+// error. Ctx also bounds reading the body, which the caller closes.
+//
+// An answer that does not say of which version it is comes again with If-Range,
+// which makes the server compare. Other requests do without: some servers answer
+// it with everything.
+func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	first, e := begin(&req)
+	if e != nil {
+		return nil, e
+	}
+	r, e := c.follow(ctx, &req, first)
+	if e != nil && errors.Is(e.Err, errUnlabeled) && req.Validator.IfRange() != "" {
+		first.ifRange = true
+		r, e = c.follow(ctx, &req, first)
+	}
+	if e != nil {
+		return nil, e
+	}
+	return r, nil
+}
+
+// begin checks a request and makes its first hop. Only GET has ranges (RFC 9110,
+// section 14.2).
+func begin(req *backend.Request) (hop, *errcode.Error) {
+	u, e := location.Parse(req.URL)
+	if e != nil {
+		e.Op = "open"
+		return hop{}, e
+	}
+	if req.Method == "" {
+		req.Method = http.MethodGet
+	}
+	if req.Offset < 0 || req.Length == 0 || req.Length < content.UnknownSize {
+		return hop{}, &errcode.Error{
+			Code: errcode.Internal, Op: "open", Subject: u.Host,
+			Message: "an impossible range was asked for",
+		}
+	}
+	req.Whole = req.Whole || req.Method != http.MethodGet
+	if req.Whole {
+		req.Offset = 0
+	}
+	jar, err := cookiejar.New(&cookiejar.Options{PublicSuffixList: publicsuffix.List})
+	if err != nil {
+		return hop{}, errcode.Errorf(errcode.Internal, "no place for cookies")
+	}
+	home, e := location.Parse(cmp.Or(req.Home, req.URL))
+	h := hop{
+		url: u, method: req.Method, body: req.OpenBody, size: req.BodySize,
+		trusted: e == nil && location.SameOrigin(home, u), unprotected: req.Unprotected, cookies: jar,
+	}
+	if len(req.Body) > 0 {
+		body := req.Body
+		h.body = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		h.size = int64(len(body))
+	}
+	return h, nil
+}
+
+// follow sends a request along a chain of redirects to its answer.
+func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
+	requested := h.url
+	for redirects := 0; ; redirects++ {
+		x, err := c.send(ctx, req, &h)
+		if err != nil {
+			return nil, network.OpenError(err, h.url)
+		}
+		status := x.Response.StatusCode
+		if !answers.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
+			resource := resourceOf(requested, h.url)
+			r, e := c.accept(req, &h, x, resource)
+			if e != nil && e.Code == errcode.OtherCopy {
+				if r := c.openEarlierMirror(ctx, req, h); r != nil {
+					return r, nil
+				}
+			}
+			return r, e
+		}
+		x.Discard()
+		if redirects >= c.config.MaxRedirects {
+			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
+				"the server redirected more than %d times", max(c.config.MaxRedirects, 0)), h.url)
+		}
+		h.cookies.SetCookies(h.url, x.Response.Cookies())
+		next, e := h.next(status, x.Response.Header["Location"])
+		if e != nil {
+			e.Status = status
+			return nil, network.OpenError(e, h.url)
+		}
+		h = next
+	}
+}
+
+// send makes one request. Its error may be any.
+func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
+	through, err := c.routes.Reach(req.Network, h.url)
+	if err != nil {
+		return nil, err
+	}
+	x := network.NewExchange(ctx, h.url.Host, through.Proxy)
+	r, err := http.NewRequestWithContext(x.Context, h.method, h.url.String(), http.NoBody)
+	if err != nil {
+		x.Cancel(nil)
+		return nil, errcode.Errorf(errcode.URLInvalid, "the request cannot be made")
+	}
+	if h.body != nil {
+		if r.Body, err = h.body(); err != nil {
+			x.Cancel(nil)
+			return nil, err
+		}
+		r.GetBody, r.ContentLength = h.body, h.size
+	}
+	c.setHeaders(r, req, h)
+	if h.trusted {
+		through.SetHost(r, req.Headers)
+	}
+	patience := time.AfterFunc(c.patience(req), func() { x.Cancel(network.ErrNoAnswer) })
+	resp, err := through.Sources.RoundTrip(r)
+	patience.Stop()
+	if err = network.ProxyRefused(resp, err); err != nil {
+		err = x.Explain(err)
+		x.Cancel(nil)
+		return nil, err
+	}
+	x.Response = resp
+	return x, nil
+}
+
+// patience is how long the answer to a request may take to begin.
+func (c *Client) patience(req *backend.Request) time.Duration {
+	return c.config.Patience(req.Network, req.Length > 0 && !req.Whole)
+}
+
+// setHeaders sets our headers and the user's.
+func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
+	r.Header.Set("Accept", "*/*")
+	r.Header.Set("User-Agent", c.config.UserAgent)
+	if !req.Whole {
+		r.Header.Set("Accept-Encoding", "identity")
+	}
+	network.SetUserHeaders(r.Header, req.Headers, h.trusted)
+	if c.config.Login != nil && !h.trusted {
+		if name, password, ok := c.config.Login(h.url.Hostname()); ok {
+			r.SetBasicAuth(name, password)
+		}
+	}
+	for _, cookie := range h.cookies.Cookies(h.url) {
+		r.AddCookie(cookie)
+	}
+	if req.Whole {
+		return
+	}
+	value := "bytes=" + strconv.FormatInt(req.Offset, 10) + "-"
+	if req.Length > 0 {
+		value += strconv.FormatInt(req.Offset+req.Length-1, 10)
+	}
+	r.Header.Set("Range", value)
+	if h.ifRange {
+		r.Header.Set("If-Range", req.Validator.IfRange())
+	}
+}
+
+// accept judges the last answer of a chain and takes over its body.
+func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resource string) (*backend.Response, *errcode.Error) {
+	header := x.Response.Header
+	r, e := judge(req, &answer{
+		status: x.Response.StatusCode, header: header, length: x.Response.ContentLength,
+		ranged: !req.Whole, conditional: h.ifRange, now: time.Now(), resource: resource,
+	})
+	if e != nil {
+		if e.Status == 0 {
+			e.Status = x.Response.StatusCode
+		}
+		x.Discard()
+		return nil, network.OpenError(e, h.url)
+	}
+	r.Shown = answers.Shown(h.url, x.Response.StatusCode, header)
+	r.Checksum = checksumOf(header, r)
+	config := c.config
+	if !r.Ranges || !r.Validator.Strong() {
+		// Nothing could go on where this answer is given up.
+		config.StallTimeout, config.MinRate = max(config.StallTimeout, c.patience(req)), -1
+	}
+	r.Body = x.Body(r.Length, config)
+	return r, nil
+}

@@ -1,0 +1,53 @@
+package web
+
+import (
+	"strings"
+
+	"godwit/internal/network/answers"
+	"godwit/transfer/content"
+)
+
+// contentRange is a parsed Content-Range of bytes. Last is inclusive. An
+// unsatisfied one ("bytes */n") has First = Last = -1.
+type contentRange struct {
+	First, Last int64
+	// Total is the size of the whole content, or content.UnknownSize.
+	Total int64
+}
+
+func (r contentRange) length() int64 { return r.Last - r.First + 1 }
+
+// whole tells that it covers all of the content.
+func (r contentRange) whole() bool { return r.First == 0 && r.length() == r.Total }
+
+// parseContentRange understands RFC 9110, section 14.4, for the unit "bytes".
+func parseContentRange(s string) (contentRange, bool) {
+	unit, rest, ok := strings.Cut(s, " ")
+	if !ok || !strings.EqualFold(unit, "bytes") {
+		return contentRange{}, false
+	}
+	span, size, ok := strings.Cut(rest, "/")
+	if !ok {
+		return contentRange{}, false
+	}
+	r := contentRange{First: -1, Last: -1, Total: content.UnknownSize}
+	if size != "*" {
+		if r.Total, ok = answers.Number(size); !ok {
+			return contentRange{}, false
+		}
+	}
+	if span == "*" {
+		return r, size != "*"
+	}
+	first, last, ok := strings.Cut(span, "-")
+	if !ok {
+		return contentRange{}, false
+	}
+	if r.First, ok = answers.Number(first); !ok {
+		return contentRange{}, false
+	}
+	if r.Last, ok = answers.Number(last); !ok {
+		return contentRange{}, false
+	}
+	return r, r.First <= r.Last && (r.Total < 0 || r.Last < r.Total)
+}

@@ -1,0 +1,61 @@
+package web
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+
+	"godwit/internal/network/location"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// hop is one request of a chain of redirects.
+type hop struct {
+	url    *url.URL
+	method string
+	// body delivers what is sent, size bytes; nil for nothing.
+	body func() (io.ReadCloser, error)
+	size int64
+	// trusted: every hop so far had the origin that the user's credentials are for,
+	// so that they may be sent. Once false it stays false: a chain that comes back may
+	// have been steered.
+	trusted bool
+	// unprotected: it may lead from https to http.
+	unprotected bool
+	// ifRange makes the server compare the validator.
+	ifRange bool
+	// cookies are those that the chain has set so far.
+	cookies http.CookieJar
+}
+
+// leadsOn tells that an answer with another status of the same class names a URL
+// to go on with, as 300 does (RFC 9110, section 15.4.1).
+func leadsOn(status int, h http.Header) bool {
+	return status/100 == 3 && status != http.StatusNotModified && status != http.StatusUseProxy && h.Get("Location") != ""
+}
+
+// next is the hop that a redirect asks for.
+func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
+	if len(locations) == 0 || locations[0] == "" {
+		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect does not say where to")
+	}
+	target, e := location.Resolve(h.url, locations[0])
+	if e != nil {
+		return hop{}, e
+	}
+	if h.url.Scheme == "https" && target.Scheme != "https" && !h.unprotected {
+		return hop{}, errcode.Errorf(errcode.Downgrade, "the server redirects from https to %s, where anybody on the way can change the content",
+			locator.RedactURL(target.String()))
+	}
+	n := h
+	n.url, n.trusted = target, h.trusted && location.SameOrigin(h.url, target)
+	if status == http.StatusSeeOther && n.method != http.MethodHead ||
+		n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound) {
+		n.method, n.body, n.size = http.MethodGet, nil, 0
+	}
+	if n.body != nil && !n.trusted {
+		return hop{}, errcode.Errorf(errcode.RedirectBody, "the request's body would go to another origin")
+	}
+	return n, nil
+}

@@ -1,0 +1,33 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+
+	"godwit/internal/network/answers"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// hasContent tells the statuses whose body is the content or a part of it. One
+// that is not known counts as the x00 of its class (RFC 9110, section 15).
+func hasContent(status int) bool {
+	switch status {
+	case http.StatusAccepted, http.StatusNoContent, http.StatusResetContent:
+		return false
+	}
+	return status/100 == 2
+}
+
+// refused is the error of an answer that delivers no content for a request.
+func refused(req *backend.Request, a *answer) *errcode.Error {
+	e := answers.Refusal(a.status, a.header, a.now)
+	if a.status == http.StatusRequestedRangeNotSatisfiable {
+		e.Code = errcode.Range
+		e.Message = fmt.Sprintf("the server has nothing at byte %d", req.Offset)
+		if r, ok := parseContentRange(a.header.Get("Content-Range")); ok && r.Total >= 0 {
+			e.Message += fmt.Sprintf(": it has %d bytes", r.Total)
+		}
+	}
+	return e
+}
