@@ -76,7 +76,7 @@ var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
 	"node":     {"actors/...", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "internal/webhook", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "internal/protofield", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
 	"storage":  {"internal/network/...", "transfer/*"},
 	"internal": {"transfer/*"},

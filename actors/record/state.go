@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/protofield"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/content"
@@ -18,6 +19,8 @@ import (
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
+
+var plainOptions = protofield.New[request.Spec, *recordpb.Spec]()
 
 // encodeState writes a state into a record body, leaving fields that this
 // version does not know as they are.
@@ -72,26 +75,24 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	if b.ShownDestination = ""; s.Direction == request.Upload {
 		b.Destination, b.ShownDestination = "", shownURL(s.Destination)
 	}
-	b.Sha256, b.WantSha256, b.RemoteTime, b.RandomAccess = s.SHA256, s.WantSHA256, s.RemoteTime, s.RandomAccess
-	b.NoShare = s.NoShare
+	b.Sha256, b.WantSha256 = s.SHA256, s.WantSHA256
+	plainOptions.Encode(b, s)
 	b.DeclaredChecksum = s.Declared.String()
 	b.Size = sizeOf(s.Size)
 	b.IfExists, b.Priority, b.Cost = string(s.IfExists), string(s.Priority), string(s.Cost)
-	b.PartSize, b.Connections, b.RateLimit, b.Retries = s.PartSize, int32(s.Connections), s.RateLimit, int32(s.Retries)
+	b.RateLimit, b.Retries = s.RateLimit, int32(s.Retries)
 	b.Recoverable = b.Recoverable[:0]
 	for _, r := range s.Recoverable {
 		b.Recoverable = append(b.Recoverable, int32(r))
 	}
 	b.Labels = maps.Clone(s.Labels)
 	b.ShownSource = shownURL(s.Source)
-	b.Group, b.CompletionGroup = s.Group, s.CompletionGroup
 	b.BodySource, b.BodyPin = s.BodySource, encodePin(s.BodyPin)
 	b.ContinueFrom, b.Site = s.ContinueFrom, s.Site
 	b.Previous = s.Previous
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
-	b.WhileAttached = s.WhileAttached
 	return b
 }
 
@@ -212,12 +213,11 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Headers: decodeHeaders(secret.GetHeaders()), Network: decodeNetwork(secret.GetNetwork()), Body: secret.GetBody(),
 		SourceHeaders: decodeHeaders(secret.GetSourceHeaders()), SourceNetwork: decodeNetwork(secret.GetSourceNetwork()),
 		Destination: b.GetDestination(), Method: b.GetMethod(),
-		SHA256: b.GetSha256(), WantSHA256: b.GetWantSha256(), RemoteTime: b.GetRemoteTime(), RandomAccess: b.GetRandomAccess(), NoShare: b.GetNoShare(),
+		SHA256: b.GetSha256(), WantSHA256: b.GetWantSha256(),
 		Size:     content.UnknownSize,
 		IfExists: request.IfExists(b.GetIfExists()), Priority: request.Priority(b.GetPriority()), Cost: request.CostPolicy(b.GetCost()),
-		PartSize: b.GetPartSize(), Connections: int(b.GetConnections()), RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
-		Labels: maps.Clone(b.GetLabels()),
-		Group:  b.GetGroup(), CompletionGroup: b.GetCompletionGroup(),
+		RateLimit: b.GetRateLimit(), Retries: int(b.GetRetries()),
+		Labels:        maps.Clone(b.GetLabels()),
 		Resolver:      request.Webhook{URL: secret.GetResolverUrl(), Secret: secret.GetResolverSecret()},
 		BodySource:    b.GetBodySource(),
 		BodyPin:       decodePin(b.GetBodyPin()),
@@ -229,9 +229,9 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		AttentionTTL:  time.Duration(b.GetAttentionTtlMs()) * time.Millisecond,
 		Notifications: decodeNotifications(b.GetNotifications()),
 		Start:         FromTimestamp(b.GetStartTime()),
-		WhileAttached: b.GetWhileAttached(),
 		Traceparent:   b.GetTraceparent(),
 	}
+	plainOptions.Decode(&s, b)
 	if b != nil {
 		s.Size = fromSize(b.Size)
 	}

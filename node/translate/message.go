@@ -36,11 +36,8 @@ func ToMessage(snap *record.Snapshot) *pb.Transfer {
 		CreateTime:   moment(st.Created),
 		UpdateTime:   moment(st.Updated),
 		FinishTime:   moment(st.Finished),
-		Group:        spec.Group,
 		Etag:         snap.ETag,
 		LimitRate:    spec.RateLimit,
-		Connections:  int32(spec.Connections),
-		PartSize:     spec.PartSize,
 		Skipped:      st.Skipped,
 		CanceledBy:   st.CanceledBy,
 		CancelReason: st.CancelReason,
@@ -63,7 +60,7 @@ func end(url string) *pb.Endpoint {
 // fillOptional sets what is absent unless there is something to say.
 func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	st, spec := &snap.State, &snap.State.Spec
-	m.CompletionGroup = spec.CompletionGroup
+	plainOptions.Encode(m, spec)
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)
@@ -72,7 +69,6 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if spec.Size >= 0 {
 		m.ExpectedSize = new(spec.Size)
 	}
-	m.RemoteTime, m.RandomAccess, m.WhileAttached, m.NoShare = spec.RemoteTime, spec.RandomAccess, spec.WhileAttached, spec.NoShare
 	if spec.WantSHA256 {
 		m.Digest = "sha256"
 	}

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/internal/network"
+	"godwit/internal/protofield"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -19,6 +20,8 @@ var outputOnly = []protoreflect.Name{
 	"create_time", "update_time", "etag", "skipped", "retry_time", "wait_reason", "finish_time",
 	"canceled_by", "cancel_reason", "attempt_history", "acknowledge_time", "attention_deadline", "warnings",
 }
+
+var plainOptions = protofield.New[request.Spec, *pb.Transfer]()
 
 // ToSpec reads what a user asks for. Values are judged by request.Normalize;
 // here is refused only what a Spec cannot express.
@@ -40,24 +43,20 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 		SHA256:        m.GetChecksums().GetSha256(),
 		Declared:      toDeclared(m.GetChecksums()),
 		WantSHA256:    m.GetDigest() != "",
-		RemoteTime:    m.GetRemoteTime(), RandomAccess: m.GetRandomAccess(), WhileAttached: m.GetWhileAttached(),
-		NoShare:     m.GetNoShare(),
-		Size:        content.UnknownSize,
-		IfExists:    request.IfExists(Word(m.GetIfExists(), string(request.IfExistsFail))),
-		Priority:    request.Priority(Word(m.GetPriority(), string(request.PriorityDefault))),
-		Cost:        request.CostPolicy(Word(m.GetCostPolicy(), string(request.CostDefault))),
-		PartSize:    m.GetPartSize(),
-		Connections: int(m.GetConnections()),
-		RateLimit:   m.GetLimitRate(),
-		Retries:     request.DefaultRetries,
-		Labels:      m.GetLabels(),
-		Group:       m.GetGroup(), CompletionGroup: m.GetCompletionGroup(),
-		Resolver:     request.Webhook{URL: m.GetResolver().GetUrl(), Secret: m.GetResolver().GetSecret()},
-		AttentionTTL: m.GetAttentionTtl().AsDuration(),
-		BodySource:   m.GetBodySource().GetUrl(),
-		ContinueFrom: m.GetContinueFrom().GetUrl(),
-		Outgoing:     toOutgoing(m.GetUpload()),
+		Size:          content.UnknownSize,
+		IfExists:      request.IfExists(Word(m.GetIfExists(), string(request.IfExistsFail))),
+		Priority:      request.Priority(Word(m.GetPriority(), string(request.PriorityDefault))),
+		Cost:          request.CostPolicy(Word(m.GetCostPolicy(), string(request.CostDefault))),
+		RateLimit:     m.GetLimitRate(),
+		Retries:       request.DefaultRetries,
+		Labels:        m.GetLabels(),
+		Resolver:      request.Webhook{URL: m.GetResolver().GetUrl(), Secret: m.GetResolver().GetSecret()},
+		AttentionTTL:  m.GetAttentionTtl().AsDuration(),
+		BodySource:    m.GetBodySource().GetUrl(),
+		ContinueFrom:  m.GetContinueFrom().GetUrl(),
+		Outgoing:      toOutgoing(m.GetUpload()),
 	}
+	plainOptions.Decode(&spec, m)
 	if m.GetStartTime() != nil {
 		spec.Start = m.GetStartTime().AsTime()
 	}

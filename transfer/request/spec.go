@@ -50,6 +50,9 @@ const (
 // Spec is what a user asked for. It does not change while the transfer lives,
 // except through the update commands. Everything in it is secret until proven
 // otherwise: URLs carry tokens and headers carry credentials.
+//
+// A field with the tag "option" is copied to and from the field of that name in the Transfer of
+// the API and in the Spec of the record. Such a field is shown and stored in the clear.
 type Spec struct {
 	ID        string
 	Direction Direction
@@ -89,11 +92,11 @@ type Spec struct {
 	// WantSHA256 asks for the digest to be computed even if none is declared.
 	WantSHA256 bool
 	// RemoteTime gives the result the time of the content at the source.
-	RemoteTime bool
+	RemoteTime bool `option:"remote_time"`
 	// RandomAccess: what readers of the content wait for is fetched first.
-	RandomAccess bool
+	RandomAccess bool `option:"random_access"`
 	// NoShare: nothing is taken from other transfers of the same URL.
-	NoShare bool
+	NoShare bool `option:"no_share"`
 	// ObjectHeaders are what a result in S3 is stored with.
 	ObjectHeaders []remote.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
@@ -102,24 +105,25 @@ type Spec struct {
 	Priority Priority
 	Cost     CostPolicy
 	// PartSize is the wanted part size in bytes, 0 for the planner's choice.
-	PartSize int64
+	PartSize int64 `option:"part_size"`
 	// Connections bounds the connections of this transfer, 0 for automatic.
-	Connections int
+	Connections int `option:"connections"`
 	// RateLimit is in bytes a second, 0 for none.
 	RateLimit int64
 	// Start is when it may run at the earliest, zero for at once.
 	Start time.Time
 	// WhileAttached: it runs only while a client follows it.
-	WhileAttached bool
+	WhileAttached bool `option:"while_attached"`
 	// Retries is how many tries in a row may fail without progress.
 	Retries int
 	// Recoverable are the HTTP statuses that pause the transfer instead of
 	// failing it.
 	Recoverable []int
 	Labels      map[string]string
-	// Group is the transfer group whose order it obeys, CompletionGroup the
-	// completion group that waits for it; "" for none.
-	Group, CompletionGroup string
+	// Group is the transfer group whose order applies; "" for none.
+	Group string `option:"group"`
+	// CompletionGroup is the completion group that waits for the transfer; "" for none.
+	CompletionGroup string `option:"completion_group"`
 	// Resolver is asked for another URL or headers when a recoverable status has
 	// paused the transfer; its URL is empty for none.
 	Resolver Webhook

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/failure"
@@ -25,24 +26,24 @@ const maxBody = 1<<20 + 1
 type specFlags struct {
 	// set has all flags of the command.
 	set *pflag.FlagSet
+	// plain has the values of the flags in plain.go.
+	plain *pb.Transfer
 
 	id                       string
 	method                   string
 	headers                  []string
 	network                  networkFlags
 	checksum, digest         string
-	group, completionGroup   string
 	priority, cost           string
 	recoverable              []int32
 	limitRate                option.Rate
-	connections, retries     int32
+	retries                  int32
 	retriesGiven             bool
 	labels                   []string
 	notify                   []string
 	resolver, resolverSecret string
 	attentionTTL             time.Duration
 	start                    option.StartTime
-	whileAttached            bool
 }
 
 // downloadFlags are the additional flags of a download.
@@ -50,13 +51,10 @@ type downloadFlags struct {
 	specFlags
 	body string
 	// content is that of the file that body names.
-	content      []byte
-	mirrors      []string
-	ifExists     string
-	randomAccess bool
-	remoteTime   bool
-	noShare      bool
-	s3Headers    []string
+	content   []byte
+	mirrors   []string
+	ifExists  string
+	s3Headers []string
 }
 
 func (f *downloadFlags) add(cmd *cobra.Command) {
@@ -65,10 +63,8 @@ func (f *downloadFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.body, "body", "", "`file` to send as the request body, - for standard input; a file:// or s3:// URL is read by the server")
 	fs.StringArrayVar(&f.mirrors, "mirror", nil, "further `URL` of the same content (repeat)")
 	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail)")
-	fs.BoolVar(&f.remoteTime, "remote-time", false, "give the file the time that it has on the server")
 	fs.StringArrayVar(&f.s3Headers, "s3-header", nil, "store a result in S3 with `'Name: value'`, such as 'x-amz-storage-class: GLACIER_IR' (repeat)")
-	fs.BoolVar(&f.randomAccess, "random-access", false, "fetch first what readers ask for; see 'godwit transfer open'")
-	fs.BoolVar(&f.noShare, "no-share", false, "fetch everything from the source, although another transfer fetches the same URL")
+	addPlainFlags(fs, f.plain, plainDownloadFlags)
 }
 
 func addIfExists(cmd *cobra.Command, word *string, usage string) {
@@ -81,15 +77,13 @@ func existsPolicy(word string) pb.ExistsPolicy_IfExists {
 
 func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs := cmd.Flags()
-	f.set = fs
+	f.set, f.plain = fs, &pb.Transfer{}
 	fs.StringVar(&f.id, "id", "", "id of the transfer (default: derived from source and destination)")
 	fs.StringVarP(&f.method, "method", "X", "", method)
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
 	f.network.add(cmd)
 	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; of a download also sha512, sha384, sha1 or md5")
 	option.AddWord(cmd, &f.digest, "digest", "", "compute this digest of the content", "sha256")
-	fs.StringVar(&f.group, "group", "", "transfer group whose order and limit it obeys; made when there is none")
-	fs.StringVar(&f.completionGroup, "completion-group", "", "completion group that waits for it; it must exist and not be enabled")
 	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting transfers", "low", "default", "high")
 	option.AddWord(cmd, &f.cost, "cost-policy", "", "over which networks it may run", "default", "unrestricted-only", "always")
 	fs.Int32SliceVar(&f.recoverable, "recoverable", nil, "HTTP `status` that pauses instead of failing (repeat)")
@@ -99,8 +93,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "fail when nobody attends to a --recoverable status in this time (default 168h)")
 	fs.Var(&f.limitRate, "limit-rate", "bytes per second for each transfer, such as 10M (default no limit)")
 	f.start.Add(fs)
-	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client follows it; see 'godwit transfer watch'")
-	fs.Int32Var(&f.connections, "connections", 0, "connections at most (default automatic)")
+	addPlainFlags(fs, f.plain, plainTransferFlags)
 	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "tries in a row that may fail without progress")
 	fs.StringArrayVar(&f.labels, "label", nil, "label `key=value` (repeat)")
 	fs.StringArrayVar(&f.notify, "notify", nil, "message at the end, `'CHANNEL:SUCCESS|FAILURE'`, such as 'log:{id} is there|{id}: {error}' (repeat)")
@@ -111,7 +104,6 @@ func (f *downloadFlags) build(source, destination string) (*pb.Transfer, error) 
 	t := f.common()
 	t.Source, t.Destination = &pb.Endpoint{Url: source}, &pb.Endpoint{Url: destination}
 	t.IfExists = existsPolicy(f.ifExists)
-	t.RandomAccess, t.RemoteTime, t.NoShare = f.randomAccess, f.remoteTime, f.noShare
 	for _, m := range f.mirrors {
 		t.Mirrors = append(t.Mirrors, &pb.Endpoint{Url: m})
 	}
@@ -129,18 +121,15 @@ func (f *downloadFlags) build(source, destination string) (*pb.Transfer, error) 
 // common returns a transfer with the options that need no parsing.
 func (f *specFlags) common() *pb.Transfer {
 	t := &pb.Transfer{
-		Id:              f.id,
-		Method:          f.method,
-		Digest:          f.digest,
-		Group:           f.group,
-		CompletionGroup: f.completionGroup,
-		Priority:        option.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
-		CostPolicy:      option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
-		LimitRate:       int64(f.limitRate),
-		Connections:     f.connections,
-		StartTime:       f.start.Message(),
-		WhileAttached:   f.whileAttached,
+		Id:         f.id,
+		Method:     f.method,
+		Digest:     f.digest,
+		Priority:   option.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
+		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
+		LimitRate:  int64(f.limitRate),
+		StartTime:  f.start.Message(),
 	}
+	proto.Merge(t, f.plain)
 	t.RecoverableStatuses = f.recoverable
 	if f.retriesGiven {
 		t.Retries = &f.retries

@@ -43,7 +43,6 @@ var flagScopes = map[string][]condition{
 	"if-newer":         {notStdout},
 	"continue":         {notStdout, withoutServer, toFile, without("id"), without("continue-from"), without("method"), without("body"), notSkipping},
 	"continue-from":    nil,
-	"remote-time":      {notStdout, toFile},
 	"s3-header":        nil,
 	"inplace":          nil,
 
@@ -71,8 +70,7 @@ var flagScopes = map[string][]condition{
 	"user":         {notInStore},
 
 	// The request.
-	"method": nil, "header": nil, "body": nil, "mirror": nil, "connections": nil, "retries": nil, "limit-rate": nil,
-	"random-access": nil, "no-share": nil,
+	"method": nil, "header": nil, "body": nil, "mirror": nil, "retries": nil, "limit-rate": nil,
 	"recoverable":          {overHTTP},
 	"resolver":             {with("recoverable"), overHTTP},
 	"attention-ttl":        {with("recoverable"), overHTTP},
@@ -85,7 +83,7 @@ var flagScopes = map[string][]condition{
 	"part-size":      {{use.mayHaveParts, "on an upload in one request or over SFTP", false}},
 
 	// Scheduling.
-	"id": nil, "group": nil, "completion-group": nil, "priority": nil, "cost-policy": nil, "start-at": nil, "not-before": nil, "while-attached": nil,
+	"id": nil, "priority": nil, "cost-policy": nil, "start-at": nil, "not-before": nil,
 	"label": nil, "notify": nil, "detach": nil, "timeout": nil,
 	"no-start": {{notStdout.holds, "with standard output as the destination, which starts the download", true}},
 

@@ -1,0 +1,55 @@
+package create
+
+import (
+	"github.com/spf13/pflag"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// plainFlag is a flag whose value goes into a field of the transfer as it is.
+type plainFlag struct {
+	name, usage string
+	// field returns a *bool, *string or *int32.
+	field func(t *pb.Transfer) any
+	// scope has the conditions under which the flag has an effect; see flagScopes.
+	scope []condition
+}
+
+// plainTransferFlags belong to downloads and uploads, plainDownloadFlags to downloads alone.
+var (
+	plainTransferFlags = []plainFlag{
+		{"group", "transfer group whose order and limit apply; created if it does not exist", func(t *pb.Transfer) any { return &t.Group }, nil},
+		{"completion-group", "completion group that waits for the transfer; must exist and not be enabled", func(t *pb.Transfer) any { return &t.CompletionGroup }, nil},
+		{"while-attached", "run only while a client follows the transfer; see 'godwit transfer watch'", func(t *pb.Transfer) any { return &t.WhileAttached }, nil},
+		{"connections", "maximum number of connections (default automatic)", func(t *pb.Transfer) any { return &t.Connections }, nil},
+	}
+	plainDownloadFlags = []plainFlag{
+		{"remote-time", "give the file the time that it has on the server", func(t *pb.Transfer) any { return &t.RemoteTime }, []condition{notStdout, toFile}},
+		{"random-access", "fetch first what readers request; see 'godwit transfer open'", func(t *pb.Transfer) any { return &t.RandomAccess }, nil},
+		{"no-share", "fetch everything from the source, even if another transfer fetches the same URL", func(t *pb.Transfer) any { return &t.NoShare }, nil},
+	}
+)
+
+func init() {
+	for _, flags := range [][]plainFlag{plainTransferFlags, plainDownloadFlags} {
+		for _, f := range flags {
+			flagScopes[f.name] = f.scope
+		}
+	}
+}
+
+// addPlainFlags defines flags that set the fields of t.
+func addPlainFlags(fs *pflag.FlagSet, t *pb.Transfer, flags []plainFlag) {
+	for _, f := range flags {
+		switch field := f.field(t).(type) {
+		case *bool:
+			fs.BoolVar(field, f.name, false, f.usage)
+		case *string:
+			fs.StringVar(field, f.name, "", f.usage)
+		case *int32:
+			fs.Int32Var(field, f.name, 0, f.usage)
+		default:
+			panic("no flag for the type of --" + f.name)
+		}
+	}
+}
