@@ -123,6 +123,8 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		return m.conflict("replace", "only the request of a download can be replaced")
 	case m.Phase.Terminal() && m.Phase != PhaseFailed || m.Purging:
 		return m.conflict("replace", "it has ended")
+	case spec.DestinationAccount.S3.Endpoint != m.Spec.DestinationAccount.S3.Endpoint:
+		return m.conflict("replace", "its destination is at another S3 server")
 	case m.active():
 		return m.conflict("replace", "pause it first")
 	}
@@ -155,7 +157,7 @@ func sameFile(a, b *request.Spec) bool {
 	return SameRequest(a, b) && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))
 }
 
-// SameRequest reports whether two specs have the same method and body.
+// SameRequest reports whether two specs have the same method and body, and the same account at the source.
 func SameRequest(a, b *request.Spec) bool {
-	return a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
+	return a.SourceAccount.Identity() == b.SourceAccount.Identity() && a.Method == b.Method && bytes.Equal(a.Body, b.Body) && a.BodySource == b.BodySource && a.BodyPin == b.BodyPin
 }

@@ -26,7 +26,7 @@ func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if same := SameSpec(&tc.spec, &proxied); same == tc.counts || (env.GetFormat() == NewestFormat) != tc.counts {
+		if same := SameSpec(&tc.spec, &proxied); same == tc.counts || (env.GetFormat() == formatFileServers) != tc.counts {
 			t.Errorf("%s: same %v, format %d", name, same, env.GetFormat())
 		}
 	}

@@ -90,6 +90,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.BodySource, b.BodyPin = s.BodySource, encodePin(s.BodyPin)
 	b.ContinueFrom, b.Site = s.ContinueFrom, s.Site
 	b.Previous = s.Previous
+	b.SourceAccount, b.DestinationAccount = encodeAccount(s.SourceAccount), encodeAccount(s.DestinationAccount)
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
@@ -235,6 +236,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	if b != nil {
 		s.Size = fromSize(b.Size)
 	}
+	s.SourceAccount, s.DestinationAccount = decodeAccount(b.GetSourceAccount()), decodeAccount(b.GetDestinationAccount())
 	s.Declared = decodeChecksum(b.GetDeclaredChecksum())
 	if s.Direction == request.Upload {
 		// Without the secret it is what may be shown of it.

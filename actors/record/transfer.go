@@ -26,17 +26,22 @@ const (
 	// formatSealedMembers is the format of an open completion group that names its members. Older
 	// versions would look for markers of the members.
 	formatSealedMembers = 2
-	// NewestFormat is the format of records on which readers of format 2 would act wrongly.
-	NewestFormat = 3
+	// formatFileServers is the format of records on which readers of format 2 would act wrongly.
+	formatFileServers = 3
+	// NewestFormat is the format of records on which readers of format 3 would act wrongly.
+	NewestFormat = 4
 )
 
 // formatOf returns the format in which a body is written.
 func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
+		if hasAccount(b.GetSpec()) {
+			return NewestFormat
+		}
 		// Older versions would ignore that an upload is in place, and rename or send it again.
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
-			return NewestFormat
+			return formatFileServers
 		}
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
@@ -185,7 +190,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	encodeState(r.Body, s)
 	format := formatOf(r.Body)
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
-		format = NewestFormat
+		format = max(format, formatFileServers)
 	}
 	return r.enclose(r.Body, format, owner, epoch)
 }

@@ -233,7 +233,7 @@ func TestUnknownSecretsSurvive(t *testing.T) {
 
 // Older versions must not run an upload in place.
 func TestFormatOfUploadInPlace(t *testing.T) {
-	for inPlace, want := range map[bool]uint32{false: Format, true: NewestFormat} {
+	for inPlace, want := range map[bool]uint32{false: Format, true: formatFileServers} {
 		state := transfer.State{Spec: request.Spec{ID: "a", Direction: request.Upload, Outgoing: request.Outgoing{InPlace: inPlace}}}
 		var body recordpb.Transfer
 		if encodeState(&body, &state); formatOf(&body) != want {

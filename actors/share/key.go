@@ -27,7 +27,7 @@ func keyOf(s *transfer.State) []byte {
 		return nil
 	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
 		return nil
-	case spec.Network.Certificate != "", slices.ContainsFunc(spec.Headers, isPrivate):
+	case !spec.SourceAccount.IsZero(), spec.Network.Certificate != "", slices.ContainsFunc(spec.Headers, isPrivate):
 		return nil
 	}
 	network := spec.Network

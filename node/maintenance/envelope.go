@@ -26,6 +26,7 @@ const (
 	kindMember     = "member"
 	kindLink       = "link"
 	kindWarm       = "warm"
+	kindRemote     = "remote"
 	kindUnknown    = "unknown"
 )
 
@@ -57,6 +58,8 @@ func parseKey(key string) keyInfo {
 		return keyInfo{kind: kindLink}
 	case strings.HasPrefix(key, record.WarmPrefix):
 		return keyInfo{kind: kindWarm}
+	case strings.HasPrefix(key, record.RemotePrefix):
+		return keyInfo{kind: kindRemote, id: strings.TrimPrefix(key, record.RemotePrefix)}
 	}
 	parts := strings.Split(key, "/")
 	if len(parts) != 4 || parts[0]+"/" != shardsPrefix {
@@ -102,6 +105,12 @@ func checkStored(key string, body []byte) (proto.Message, *fault) {
 		m := &recordpb.Lease{}
 		if proto.Unmarshal(body, m) != nil || m.GetNode() != info.id {
 			return nil, &fault{why: "it is not readable, or another node's"}
+		}
+		return m, nil
+	case kindRemote:
+		m := &recordpb.Remote{}
+		if proto.Unmarshal(body, m) != nil || m.GetAccount().GetRemote() != info.id {
+			return nil, &fault{why: "it is not readable, or belongs to another remote"}
 		}
 		return m, nil
 	case kindProbe, kindMember, kindLink, kindWarm, kindUnknown:

@@ -29,6 +29,8 @@ tags:
   - name: TaskService
   - name: CompletionService
   - name: GroupService
+  - description: RemoteService keeps remotes in the state store.
+    name: RemoteService
   - name: WarmService
 paths:
   /godwit.v1.ClusterService/CordonNode:
@@ -487,6 +489,109 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - GroupService
+  /godwit.v1.RemoteService/CreateRemote:
+    post:
+      description: 'Idempotent by name: fails with remote.exists if the remote has other settings.'
+      operationId: CreateRemote
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateRemoteRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Remote'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - RemoteService
+  /godwit.v1.RemoteService/DeleteRemote:
+    post:
+      description: Fails with remote.in_use while unfinished transfers use the remote, unless force is set.
+      operationId: DeleteRemote
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/DeleteRemoteRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DeleteRemoteResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - RemoteService
+  /godwit.v1.RemoteService/GetRemote:
+    post:
+      operationId: GetRemote
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetRemoteRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Remote'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - RemoteService
+  /godwit.v1.RemoteService/ListRemotes:
+    post:
+      operationId: ListRemotes
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListRemotesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListRemotesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - RemoteService
+  /godwit.v1.RemoteService/UpdateRemote:
+    post:
+      description: A new secret reaches running transfers on all nodes. A change of the server, the host key or the CA certificates needs the secret again.
+      operationId: UpdateRemote
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UpdateRemoteRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Remote'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - RemoteService
   /godwit.v1.TaskService/CancelTask:
     post:
       description: 'Gives a task up: it is DEAD_LETTER, with the error task.canceled. One that has ended stays as it is.'
@@ -1896,6 +2001,12 @@ components:
         group:
           $ref: '#/components/schemas/Group'
       type: object
+    CreateRemoteRequest:
+      additionalProperties: false
+      properties:
+        remote:
+          $ref: '#/components/schemas/Remote'
+      type: object
     CreateTransferRequest:
       additionalProperties: false
       properties:
@@ -1967,6 +2078,18 @@ components:
     DeleteGroupResponse:
       type: object
       x-go-name: DeleteGroupAnswer
+    DeleteRemoteRequest:
+      additionalProperties: false
+      properties:
+        force:
+          description: Unfinished transfers that use the remote then fail with remote.not_found.
+          type: boolean
+        name:
+          type: string
+      type: object
+    DeleteRemoteResponse:
+      type: object
+      x-go-name: DeleteRemoteAnswer
     DeleteTaskRequest:
       additionalProperties: false
       properties:
@@ -2019,6 +2142,12 @@ components:
           $ref: '#/components/schemas/Network'
           description: 'Input only: how the server of this source or destination is reached.'
           writeOnly: true
+        remote:
+          description: The remote whose credentials and settings are used; url must be below its root. On input, the url NAME:PATH sets both fields. For the source and the destination only.
+          type: string
+        s3:
+          $ref: '#/components/schemas/S3Settings'
+          description: For an s3:// source or destination without a remote. With a remote it is output only.
         url:
           description: file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
           type: string
@@ -2149,6 +2278,12 @@ components:
           type: string
       type: object
     GetNodeRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    GetRemoteRequest:
       additionalProperties: false
       properties:
         name:
@@ -2441,6 +2576,27 @@ components:
           type: array
       type: object
       x-go-name: ListNodesAnswer
+    ListRemotesRequest:
+      additionalProperties: false
+      properties:
+        pageSize:
+          description: 1 to 1000; 100 when 0.
+          format: int32
+          type: integer
+        pageToken:
+          type: string
+      type: object
+    ListRemotesResponse:
+      properties:
+        nextPageToken:
+          type: string
+        remotes:
+          description: In the order of their names.
+          items:
+            $ref: '#/components/schemas/Remote'
+          type: array
+      type: object
+      x-go-name: ListRemotesAnswer
     ListTasksRequest:
       additionalProperties: false
       properties:
@@ -2811,6 +2967,67 @@ components:
         id:
           type: string
       type: object
+    Remote:
+      description: Remote is a folder together with the credentials and settings that reach it. Endpoints name a file in the folder as NAME:PATH.
+      properties:
+        caCertificates:
+          description: PEM certificates that are trusted besides those of the node's system.
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        error:
+          $ref: '#/components/schemas/Error'
+          description: Why the secret cannot be read, for example after the secrets key was replaced.
+        hostKey:
+          description: SHA-256 fingerprints of an SFTP server's host key, separated by commas.
+          type: string
+        name:
+          description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
+          type: string
+        readOnly:
+          description: Nothing is written to the remote or removed from it.
+          type: boolean
+        s3:
+          $ref: '#/components/schemas/S3Settings'
+          description: For s3:// URLs only.
+        secret:
+          $ref: '#/components/schemas/RemoteSecret'
+          description: Input only.
+          writeOnly: true
+        secretKind:
+          description: 'The kind of the secret: "access key", "password", "token", "private key", or empty.'
+          type: string
+        updateTime:
+          format: date-time
+          type: string
+        url:
+          description: The root folder, without user name, password and query. With "s3://" alone, paths begin with the bucket.
+          type: string
+        user:
+          description: The user name at an SFTP, FTP, HTTP or WebDAV server.
+          type: string
+      type: object
+    RemoteSecret:
+      description: RemoteSecret has one kind of credentials.
+      properties:
+        accessKeyId:
+          description: For S3. The session token is optional.
+          type: string
+        password:
+          description: The password of Remote.user.
+          type: string
+        privateKey:
+          description: An SSH private key without a passphrase.
+          type: string
+        secretAccessKey:
+          type: string
+        sessionToken:
+          type: string
+        token:
+          description: A bearer token for an HTTP or WebDAV server.
+          type: string
+      type: object
     Response:
       properties:
         actualUrl:
@@ -2862,6 +3079,27 @@ components:
       properties:
         name:
           type: string
+      type: object
+    S3Settings:
+      description: S3Settings are the settings for an S3 server that differ from those of the node.
+      properties:
+        addressing:
+          description: '"path" or "virtual"; automatic when empty.'
+          type: string
+        endpoint:
+          description: 'The URL of the server. A service never uses its own credentials there: requests are unsigned unless a remote has an access key.'
+          type: string
+        profile:
+          description: A profile in the AWS files of the command. A service refuses it.
+          type: string
+        region:
+          type: string
+        requesterPays:
+          description: Accepts the charges of a Requester Pays bucket.
+          type: boolean
+        unsigned:
+          description: Requests are sent without credentials.
+          type: boolean
       type: object
     SpoolSourceRequest:
       additionalProperties: false
@@ -3294,6 +3532,15 @@ components:
           type: boolean
         timetable:
           type: string
+      type: object
+    UpdateRemoteRequest:
+      additionalProperties: false
+      properties:
+        remote:
+          $ref: '#/components/schemas/Remote'
+        updateMask:
+          $ref: '#/components/schemas/FieldMask'
+          description: Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays.
       type: object
     UpdateTaskRequest:
       additionalProperties: false

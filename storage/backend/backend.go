@@ -21,6 +21,8 @@ type Location struct {
 	Headers []remote.Header
 	// Network has the proxies, TLS and SSH settings for the server.
 	Network remote.Network
+	// Account names the remote or has the S3 settings of the location.
+	Account remote.Account
 	// Site is the S3 server, as storage.Sited names it; "" for the server of the current settings.
 	Site string
 	// Admitted reports that the access rules were applied already, as for the URLs of a transfer.

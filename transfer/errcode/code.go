@@ -101,6 +101,14 @@ const (
 	WarmNotFound    Code = "warm.not_found"
 	List            Code = "warm.list"
 
+	RemoteInvalid  Code = "remote.invalid"
+	RemoteNotFound Code = "remote.not_found"
+	RemoteExists   Code = "remote.exists"
+	RemoteInUse    Code = "remote.in_use"
+	RemoteOutside  Code = "remote.outside"
+	RemoteReadOnly Code = "remote.read_only"
+	RemoteSecret   Code = "remote.secret"
+
 	Egress         Code = "egress.denied"
 	DNS            Code = "dns.not_found"
 	DNSTemporary   Code = "dns.temporary"

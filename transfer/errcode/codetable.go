@@ -94,6 +94,13 @@ var codeTable = [...]Info{
 	{LinkNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the links: they are in the configuration of the node."},
 	{WarmNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the warm sets."},
 	{List, Permanent, "UNEXPECTED_CLIENT_ERROR", exitFailed, 502, "Correct the list of the warm set: it is read again soon."},
+	{RemoteInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the settings of the remote."},
+	{RemoteNotFound, Permanent, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit remote ls', or create the remote and retry."},
+	{RemoteExists, Refused, "CONFLICT", exitConflict, 409, "Choose another name, or change the remote with 'godwit remote set'."},
+	{RemoteInUse, Refused, "CONFLICT", exitConflict, 409, "Wait for the transfers or cancel them. With --force the remote is removed, and they fail."},
+	{RemoteOutside, Permanent, "FORBIDDEN", exitDenied, 403, "Name a path below the root of the remote. If the remote was changed, restore it or create a new transfer."},
+	{RemoteReadOnly, Permanent, "FORBIDDEN", exitDenied, 403, "Choose another destination, or allow writing with 'godwit remote set NAME --read-only=false'."},
+	{RemoteSecret, Permanent, "FORBIDDEN", exitDenied, 403, "Start the node with its previous secrets key, or run 'godwit remote set NAME --secret-file FILE'."},
 	{NodeUnreachable, Transient, "SERVER_UNREACHABLE", exitUnreachable, 503, "Try again a little later, or check that the node runs: the one that answers cannot reach it."},
 
 	{Egress, Permanent, "FORBIDDEN", exitDenied, 403, "Ask the operator to allow this address with --egress-allow."},

@@ -68,7 +68,7 @@ func onServer(canonical string, err *errcode.Error) (Location, *errcode.Error) {
 	withoutQuery, _ := cutQuery(canonical)
 	_, rest, _ := strings.Cut(withoutQuery, "://")
 	host, path := cutAuthority(rest)
-	return Location{Scheme: SchemeOf(canonical), Host: host, Path: decodeEscapes(path), url: canonical}, nil
+	return Location{Scheme: SchemeOf(canonical), Host: host, Path: DecodeEscapes(path), url: canonical}, nil
 }
 
 // cutQuery splits a URL before its query, if its scheme has queries.

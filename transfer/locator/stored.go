@@ -128,7 +128,7 @@ func KeyUnder(key, prefix string) bool {
 				return true
 			}
 		}
-		decoded := decodeEscapes(key)
+		decoded := DecodeEscapes(key)
 		if decoded == key {
 			return false
 		}
@@ -144,8 +144,8 @@ func ObjectUnder(name, folder string) bool {
 	return KeyUnder(name, folder) || strings.EqualFold(bucket, folderBucket) && KeyUnder(key, prefix)
 }
 
-// decodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.
-func decodeEscapes(s string) string {
+// DecodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.
+func DecodeEscapes(s string) string {
 	var out strings.Builder
 	for i := 0; i < len(s); i++ {
 		if s[i] == '%' && i+2 < len(s) {

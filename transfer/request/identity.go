@@ -55,6 +55,9 @@ func (s *Spec) Identity() string {
 		id = ""
 	}
 	identity := []string{id, s.Source, s.Method, string(s.Body), s.SHA256, s.Declared.String()}
+	if account := s.SourceAccount.Identity(); account != "" {
+		identity = append(identity, account)
+	}
 	for _, h := range s.Headers {
 		if !remote.IsCredential(h.Name) { // a token is renewed, and the content stays
 			identity = append(identity, h.Name, h.Value)

@@ -63,6 +63,8 @@ type Spec struct {
 	// Destination is file:///abs/path or s3://bucket/key; of an upload, a
 	// canonical URL.
 	Destination string
+	// SourceAccount and DestinationAccount select the server and the credentials of each end.
+	SourceAccount, DestinationAccount remote.Account
 	// Method is the HTTP method. When empty it is GET, of an upload PUT, or POST
 	// for a form and remote.ProtocolPost.
 	Method string

@@ -38,7 +38,7 @@ const (
 // change its argument. The error names the field, never a secret value.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	for _, step := range [...]func(*Spec) *errcode.Error{
-		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeRequest, checkNetwork,
+		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, normalizeAccounts, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeRequest, checkNetwork,
 		normalizeChecksum, checkNumbers, normalizeRecoverable, checkLabels,
 		checkSets, normalizeAttention, normalizeNotifications,
 	} {
@@ -100,6 +100,17 @@ func normalizeEnds(s *Spec) *errcode.Error {
 		}
 	}
 	return nil
+}
+
+func normalizeAccounts(s *Spec) (e *errcode.Error) {
+	if s.SourceAccount, e = s.SourceAccount.Normalize(s.Source, "source"); e != nil {
+		return e
+	}
+	if s.Outgoing.Spooled && !s.SourceAccount.IsZero() {
+		return errcode.Invalid(errcode.Field, "source", "a spooled source has no remote and no S3 settings")
+	}
+	s.DestinationAccount, e = s.DestinationAccount.Normalize(s.Destination, "destination")
+	return e
 }
 
 // normalizeRequest checks what the HTTP request is made of.

@@ -473,7 +473,7 @@ func (x BulkTransfersRequest_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use BulkTransfersRequest_Action.Descriptor instead.
 func (BulkTransfersRequest_Action) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38, 0}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39, 0}
 }
 
 // Transfer moves one object from a source to a destination.
@@ -1969,7 +1969,12 @@ type Endpoint struct {
 	// Authorization header. They are never sent to the other end.
 	Headers []*Header `protobuf:"bytes,2,rep,name=headers,proto3" json:"headers,omitempty"`
 	// Input only: how the server of this source or destination is reached.
-	Network       *Network `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
+	Network *Network `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
+	// The remote whose credentials and settings are used; url must be below its root. On input,
+	// the url NAME:PATH sets both fields. For the source and the destination only.
+	Remote string `protobuf:"bytes,10,opt,name=remote,proto3" json:"remote,omitempty"`
+	// For an s3:// source or destination without a remote. With a remote it is output only.
+	S3            *S3Settings `protobuf:"bytes,11,opt,name=s3,proto3" json:"s3,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2025,6 +2030,111 @@ func (x *Endpoint) GetNetwork() *Network {
 	return nil
 }
 
+func (x *Endpoint) GetRemote() string {
+	if x != nil {
+		return x.Remote
+	}
+	return ""
+}
+
+func (x *Endpoint) GetS3() *S3Settings {
+	if x != nil {
+		return x.S3
+	}
+	return nil
+}
+
+// S3Settings are the settings for an S3 server that differ from those of the node.
+type S3Settings struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The URL of the server. A service never uses its own credentials there: requests are
+	// unsigned unless a remote has an access key.
+	Endpoint string `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Region   string `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
+	// "path" or "virtual"; automatic when empty.
+	Addressing string `protobuf:"bytes,3,opt,name=addressing,proto3" json:"addressing,omitempty"`
+	// A profile in the AWS files of the command. A service refuses it.
+	Profile string `protobuf:"bytes,4,opt,name=profile,proto3" json:"profile,omitempty"`
+	// Requests are sent without credentials.
+	Unsigned bool `protobuf:"varint,5,opt,name=unsigned,proto3" json:"unsigned,omitempty"`
+	// Accepts the charges of a Requester Pays bucket.
+	RequesterPays bool `protobuf:"varint,6,opt,name=requester_pays,json=requesterPays,proto3" json:"requester_pays,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *S3Settings) Reset() {
+	*x = S3Settings{}
+	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *S3Settings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*S3Settings) ProtoMessage() {}
+
+func (x *S3Settings) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use S3Settings.ProtoReflect.Descriptor instead.
+func (*S3Settings) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *S3Settings) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *S3Settings) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *S3Settings) GetAddressing() string {
+	if x != nil {
+		return x.Addressing
+	}
+	return ""
+}
+
+func (x *S3Settings) GetProfile() string {
+	if x != nil {
+		return x.Profile
+	}
+	return ""
+}
+
+func (x *S3Settings) GetUnsigned() bool {
+	if x != nil {
+		return x.Unsigned
+	}
+	return false
+}
+
+func (x *S3Settings) GetRequesterPays() bool {
+	if x != nil {
+		return x.RequesterPays
+	}
+	return false
+}
+
 type Header struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2035,7 +2145,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2157,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[13]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2170,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Header) GetName() string {
@@ -2101,7 +2211,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2223,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[14]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2236,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Progress) GetBytesDone() int64 {
@@ -2195,7 +2305,7 @@ type Range struct {
 
 func (x *Range) Reset() {
 	*x = Range{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2317,7 @@ func (x *Range) String() string {
 func (*Range) ProtoMessage() {}
 
 func (x *Range) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[15]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2330,7 @@ func (x *Range) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Range.ProtoReflect.Descriptor instead.
 func (*Range) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Range) GetOffset() int64 {
@@ -2247,7 +2357,7 @@ type Owner struct {
 
 func (x *Owner) Reset() {
 	*x = Owner{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2369,7 @@ func (x *Owner) String() string {
 func (*Owner) ProtoMessage() {}
 
 func (x *Owner) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[16]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2382,7 @@ func (x *Owner) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Owner.ProtoReflect.Descriptor instead.
 func (*Owner) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Owner) GetNode() string {
@@ -2308,7 +2418,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2320,7 +2430,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[17]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2333,7 +2443,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -2394,7 +2504,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2516,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[18]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2529,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Error) GetCode() string {
@@ -2477,7 +2587,7 @@ type Checksums struct {
 
 func (x *Checksums) Reset() {
 	*x = Checksums{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2489,7 +2599,7 @@ func (x *Checksums) String() string {
 func (*Checksums) ProtoMessage() {}
 
 func (x *Checksums) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[19]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2502,7 +2612,7 @@ func (x *Checksums) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksums.ProtoReflect.Descriptor instead.
 func (*Checksums) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Checksums) GetSha256() string {
@@ -2562,7 +2672,7 @@ type CreateTransferRequest struct {
 
 func (x *CreateTransferRequest) Reset() {
 	*x = CreateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2574,7 +2684,7 @@ func (x *CreateTransferRequest) String() string {
 func (*CreateTransferRequest) ProtoMessage() {}
 
 func (x *CreateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[20]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2587,7 +2697,7 @@ func (x *CreateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransferRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreateTransferRequest) GetTransfer() *Transfer {
@@ -2626,7 +2736,7 @@ type CreateTransfersRequest struct {
 
 func (x *CreateTransfersRequest) Reset() {
 	*x = CreateTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2638,7 +2748,7 @@ func (x *CreateTransfersRequest) String() string {
 func (*CreateTransfersRequest) ProtoMessage() {}
 
 func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[21]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2761,7 @@ func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreateTransfersRequest) GetTransfers() []*Transfer {
@@ -2685,7 +2795,7 @@ type CreateTransfersResponse struct {
 
 func (x *CreateTransfersResponse) Reset() {
 	*x = CreateTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2807,7 @@ func (x *CreateTransfersResponse) String() string {
 func (*CreateTransfersResponse) ProtoMessage() {}
 
 func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[22]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2820,7 @@ func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersResponse.ProtoReflect.Descriptor instead.
 func (*CreateTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateTransfersResponse) GetResults() []*CreateTransferResult {
@@ -2731,7 +2841,7 @@ type CreateTransferResult struct {
 
 func (x *CreateTransferResult) Reset() {
 	*x = CreateTransferResult{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2743,7 +2853,7 @@ func (x *CreateTransferResult) String() string {
 func (*CreateTransferResult) ProtoMessage() {}
 
 func (x *CreateTransferResult) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[23]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2756,7 +2866,7 @@ func (x *CreateTransferResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransferResult.ProtoReflect.Descriptor instead.
 func (*CreateTransferResult) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{23}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateTransferResult) GetTransfer() *Transfer {
@@ -2782,7 +2892,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2794,7 +2904,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[24]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2807,7 +2917,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{24}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -2851,7 +2961,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2863,7 +2973,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[25]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2876,7 +2986,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{25}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListTransfersRequest) GetPageSize() int32 {
@@ -2988,7 +3098,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3110,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[26]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3123,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{26}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*Transfer {
@@ -3038,7 +3148,7 @@ type GetSummaryRequest struct {
 
 func (x *GetSummaryRequest) Reset() {
 	*x = GetSummaryRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3160,7 @@ func (x *GetSummaryRequest) String() string {
 func (*GetSummaryRequest) ProtoMessage() {}
 
 func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[27]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3173,7 @@ func (x *GetSummaryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSummaryRequest.ProtoReflect.Descriptor instead.
 func (*GetSummaryRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{27}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
 }
 
 // Summary says in numbers what the cluster does.
@@ -3088,7 +3198,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3210,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[28]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3223,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{28}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Summary) GetTransfers() map[string]int32 {
@@ -3190,7 +3300,7 @@ type UpdateTransferRequest struct {
 
 func (x *UpdateTransferRequest) Reset() {
 	*x = UpdateTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3312,7 @@ func (x *UpdateTransferRequest) String() string {
 func (*UpdateTransferRequest) ProtoMessage() {}
 
 func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[29]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3325,7 @@ func (x *UpdateTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTransferRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{29}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UpdateTransferRequest) GetId() string {
@@ -3332,7 +3442,7 @@ type StartTransferRequest struct {
 
 func (x *StartTransferRequest) Reset() {
 	*x = StartTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3454,7 @@ func (x *StartTransferRequest) String() string {
 func (*StartTransferRequest) ProtoMessage() {}
 
 func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[30]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3357,7 +3467,7 @@ func (x *StartTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTransferRequest.ProtoReflect.Descriptor instead.
 func (*StartTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{30}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StartTransferRequest) GetId() string {
@@ -3379,7 +3489,7 @@ type PauseTransferRequest struct {
 
 func (x *PauseTransferRequest) Reset() {
 	*x = PauseTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3501,7 @@ func (x *PauseTransferRequest) String() string {
 func (*PauseTransferRequest) ProtoMessage() {}
 
 func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[31]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3514,7 @@ func (x *PauseTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseTransferRequest.ProtoReflect.Descriptor instead.
 func (*PauseTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{31}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PauseTransferRequest) GetId() string {
@@ -3430,7 +3540,7 @@ type ResumeTransferRequest struct {
 
 func (x *ResumeTransferRequest) Reset() {
 	*x = ResumeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3442,7 +3552,7 @@ func (x *ResumeTransferRequest) String() string {
 func (*ResumeTransferRequest) ProtoMessage() {}
 
 func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[32]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3455,7 +3565,7 @@ func (x *ResumeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeTransferRequest.ProtoReflect.Descriptor instead.
 func (*ResumeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{32}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ResumeTransferRequest) GetId() string {
@@ -3475,7 +3585,7 @@ type CancelTransferRequest struct {
 
 func (x *CancelTransferRequest) Reset() {
 	*x = CancelTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3597,7 @@ func (x *CancelTransferRequest) String() string {
 func (*CancelTransferRequest) ProtoMessage() {}
 
 func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[33]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3610,7 @@ func (x *CancelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTransferRequest.ProtoReflect.Descriptor instead.
 func (*CancelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{33}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CancelTransferRequest) GetId() string {
@@ -3526,7 +3636,7 @@ type RetryTransferRequest struct {
 
 func (x *RetryTransferRequest) Reset() {
 	*x = RetryTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3538,7 +3648,7 @@ func (x *RetryTransferRequest) String() string {
 func (*RetryTransferRequest) ProtoMessage() {}
 
 func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[34]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3551,7 +3661,7 @@ func (x *RetryTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryTransferRequest.ProtoReflect.Descriptor instead.
 func (*RetryTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{34}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RetryTransferRequest) GetId() string {
@@ -3570,7 +3680,7 @@ type AcknowledgeTransferRequest struct {
 
 func (x *AcknowledgeTransferRequest) Reset() {
 	*x = AcknowledgeTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3692,7 @@ func (x *AcknowledgeTransferRequest) String() string {
 func (*AcknowledgeTransferRequest) ProtoMessage() {}
 
 func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[35]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3705,7 @@ func (x *AcknowledgeTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeTransferRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{35}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AcknowledgeTransferRequest) GetId() string {
@@ -3614,7 +3724,7 @@ type DeleteTransferRequest struct {
 
 func (x *DeleteTransferRequest) Reset() {
 	*x = DeleteTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3736,7 @@ func (x *DeleteTransferRequest) String() string {
 func (*DeleteTransferRequest) ProtoMessage() {}
 
 func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[36]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3749,7 @@ func (x *DeleteTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{36}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DeleteTransferRequest) GetId() string {
@@ -3657,7 +3767,7 @@ type DeleteTransferResponse struct {
 
 func (x *DeleteTransferResponse) Reset() {
 	*x = DeleteTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3779,7 @@ func (x *DeleteTransferResponse) String() string {
 func (*DeleteTransferResponse) ProtoMessage() {}
 
 func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[37]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3792,7 @@ func (x *DeleteTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTransferResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{37}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
 }
 
 type BulkTransfersRequest struct {
@@ -3704,7 +3814,7 @@ type BulkTransfersRequest struct {
 
 func (x *BulkTransfersRequest) Reset() {
 	*x = BulkTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3826,7 @@ func (x *BulkTransfersRequest) String() string {
 func (*BulkTransfersRequest) ProtoMessage() {}
 
 func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[38]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3839,7 @@ func (x *BulkTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersRequest.ProtoReflect.Descriptor instead.
 func (*BulkTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{38}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BulkTransfersRequest) GetAction() BulkTransfersRequest_Action {
@@ -3782,7 +3892,7 @@ type BulkTransfersResponse struct {
 
 func (x *BulkTransfersResponse) Reset() {
 	*x = BulkTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3794,7 +3904,7 @@ func (x *BulkTransfersResponse) String() string {
 func (*BulkTransfersResponse) ProtoMessage() {}
 
 func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[39]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3807,7 +3917,7 @@ func (x *BulkTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkTransfersResponse.ProtoReflect.Descriptor instead.
 func (*BulkTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{39}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BulkTransfersResponse) GetMatched() int32 {
@@ -3851,7 +3961,7 @@ type WatchTransfersRequest struct {
 
 func (x *WatchTransfersRequest) Reset() {
 	*x = WatchTransfersRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3863,7 +3973,7 @@ func (x *WatchTransfersRequest) String() string {
 func (*WatchTransfersRequest) ProtoMessage() {}
 
 func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[40]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3876,7 +3986,7 @@ func (x *WatchTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersRequest.ProtoReflect.Descriptor instead.
 func (*WatchTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{40}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchTransfersRequest) GetIds() []string {
@@ -3906,7 +4016,7 @@ type WatchTransfersResponse struct {
 
 func (x *WatchTransfersResponse) Reset() {
 	*x = WatchTransfersResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3918,7 +4028,7 @@ func (x *WatchTransfersResponse) String() string {
 func (*WatchTransfersResponse) ProtoMessage() {}
 
 func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[41]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3931,7 +4041,7 @@ func (x *WatchTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTransfersResponse.ProtoReflect.Descriptor instead.
 func (*WatchTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{41}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchTransfersResponse) GetTransfer() *Transfer {
@@ -3964,7 +4074,7 @@ type SpoolSourceRequest struct {
 
 func (x *SpoolSourceRequest) Reset() {
 	*x = SpoolSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3976,7 +4086,7 @@ func (x *SpoolSourceRequest) String() string {
 func (*SpoolSourceRequest) ProtoMessage() {}
 
 func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[42]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3989,7 +4099,7 @@ func (x *SpoolSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceRequest.ProtoReflect.Descriptor instead.
 func (*SpoolSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{42}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SpoolSourceRequest) GetData() []byte {
@@ -4010,7 +4120,7 @@ type SpoolSourceResponse struct {
 
 func (x *SpoolSourceResponse) Reset() {
 	*x = SpoolSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4132,7 @@ func (x *SpoolSourceResponse) String() string {
 func (*SpoolSourceResponse) ProtoMessage() {}
 
 func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[43]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4145,7 @@ func (x *SpoolSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolSourceResponse.ProtoReflect.Descriptor instead.
 func (*SpoolSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{43}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SpoolSourceResponse) GetUrl() string {
@@ -4062,7 +4172,7 @@ type ReadTransferRequest struct {
 
 func (x *ReadTransferRequest) Reset() {
 	*x = ReadTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4184,7 @@ func (x *ReadTransferRequest) String() string {
 func (*ReadTransferRequest) ProtoMessage() {}
 
 func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[44]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4197,7 @@ func (x *ReadTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferRequest.ProtoReflect.Descriptor instead.
 func (*ReadTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{44}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReadTransferRequest) GetId() string {
@@ -4113,7 +4223,7 @@ type ReadTransferResponse struct {
 
 func (x *ReadTransferResponse) Reset() {
 	*x = ReadTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4235,7 @@ func (x *ReadTransferResponse) String() string {
 func (*ReadTransferResponse) ProtoMessage() {}
 
 func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[45]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4248,7 @@ func (x *ReadTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadTransferResponse.ProtoReflect.Descriptor instead.
 func (*ReadTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{45}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReadTransferResponse) GetData() []byte {
@@ -4159,7 +4269,7 @@ type LinkContentRequest struct {
 
 func (x *LinkContentRequest) Reset() {
 	*x = LinkContentRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4281,7 @@ func (x *LinkContentRequest) String() string {
 func (*LinkContentRequest) ProtoMessage() {}
 
 func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[46]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4294,7 @@ func (x *LinkContentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentRequest.ProtoReflect.Descriptor instead.
 func (*LinkContentRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{46}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LinkContentRequest) GetId() string {
@@ -4212,7 +4322,7 @@ type LinkContentResponse struct {
 
 func (x *LinkContentResponse) Reset() {
 	*x = LinkContentResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4334,7 @@ func (x *LinkContentResponse) String() string {
 func (*LinkContentResponse) ProtoMessage() {}
 
 func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[47]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4347,7 @@ func (x *LinkContentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkContentResponse.ProtoReflect.Descriptor instead.
 func (*LinkContentResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{47}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *LinkContentResponse) GetPath() string {
@@ -4270,7 +4380,7 @@ type InspectSourceRequest struct {
 
 func (x *InspectSourceRequest) Reset() {
 	*x = InspectSourceRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4282,7 +4392,7 @@ func (x *InspectSourceRequest) String() string {
 func (*InspectSourceRequest) ProtoMessage() {}
 
 func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[48]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4295,7 +4405,7 @@ func (x *InspectSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceRequest.ProtoReflect.Descriptor instead.
 func (*InspectSourceRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{48}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *InspectSourceRequest) GetTransfer() *Transfer {
@@ -4344,7 +4454,7 @@ type InspectSourceResponse struct {
 
 func (x *InspectSourceResponse) Reset() {
 	*x = InspectSourceResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4356,7 +4466,7 @@ func (x *InspectSourceResponse) String() string {
 func (*InspectSourceResponse) ProtoMessage() {}
 
 func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[49]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4369,7 +4479,7 @@ func (x *InspectSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSourceResponse.ProtoReflect.Descriptor instead.
 func (*InspectSourceResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{49}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *InspectSourceResponse) GetResponse() *Response {
@@ -4434,7 +4544,7 @@ type FindResultRequest struct {
 
 func (x *FindResultRequest) Reset() {
 	*x = FindResultRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4446,7 +4556,7 @@ func (x *FindResultRequest) String() string {
 func (*FindResultRequest) ProtoMessage() {}
 
 func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[50]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4459,7 +4569,7 @@ func (x *FindResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultRequest.ProtoReflect.Descriptor instead.
 func (*FindResultRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{50}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FindResultRequest) GetTransfer() *Transfer {
@@ -4487,7 +4597,7 @@ type FindResultResponse struct {
 
 func (x *FindResultResponse) Reset() {
 	*x = FindResultResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4499,7 +4609,7 @@ func (x *FindResultResponse) String() string {
 func (*FindResultResponse) ProtoMessage() {}
 
 func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[51]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4512,7 +4622,7 @@ func (x *FindResultResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResultResponse.ProtoReflect.Descriptor instead.
 func (*FindResultResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{51}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FindResultResponse) GetTransfer() *Transfer {
@@ -4531,7 +4641,7 @@ type ExplainTransferRequest struct {
 
 func (x *ExplainTransferRequest) Reset() {
 	*x = ExplainTransferRequest{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4653,7 @@ func (x *ExplainTransferRequest) String() string {
 func (*ExplainTransferRequest) ProtoMessage() {}
 
 func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[52]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4666,7 @@ func (x *ExplainTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTransferRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{52}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ExplainTransferRequest) GetId() string {
@@ -4577,7 +4687,7 @@ type ExplainTransferResponse struct {
 
 func (x *ExplainTransferResponse) Reset() {
 	*x = ExplainTransferResponse{}
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4589,7 +4699,7 @@ func (x *ExplainTransferResponse) String() string {
 func (*ExplainTransferResponse) ProtoMessage() {}
 
 func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_transfer_proto_msgTypes[53]
+	mi := &file_godwit_v1_transfer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4602,7 +4712,7 @@ func (x *ExplainTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTransferResponse.ProtoReflect.Descriptor instead.
 func (*ExplainTransferResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{53}
+	return file_godwit_v1_transfer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExplainTransferResponse) GetTransfer() *Transfer {
@@ -4829,11 +4939,24 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x15IF_EXISTS_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04FAIL\x10\x01\x12\r\n" +
 	"\tOVERWRITE\x10\x02\x12\b\n" +
-	"\x04SKIP\x10\x03\"w\n" +
+	"\x04SKIP\x10\x03\"\xb6\x01\n" +
 	"\bEndpoint\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12+\n" +
 	"\aheaders\x18\x02 \x03(\v2\x11.godwit.v1.HeaderR\aheaders\x12,\n" +
-	"\anetwork\x18\x03 \x01(\v2\x12.godwit.v1.NetworkR\anetwork\"2\n" +
+	"\anetwork\x18\x03 \x01(\v2\x12.godwit.v1.NetworkR\anetwork\x12\x16\n" +
+	"\x06remote\x18\n" +
+	" \x01(\tR\x06remote\x12%\n" +
+	"\x02s3\x18\v \x01(\v2\x15.godwit.v1.S3SettingsR\x02s3\"\xbd\x01\n" +
+	"\n" +
+	"S3Settings\x12\x1a\n" +
+	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x16\n" +
+	"\x06region\x18\x02 \x01(\tR\x06region\x12\x1e\n" +
+	"\n" +
+	"addressing\x18\x03 \x01(\tR\n" +
+	"addressing\x12\x18\n" +
+	"\aprofile\x18\x04 \x01(\tR\aprofile\x12\x1a\n" +
+	"\bunsigned\x18\x05 \x01(\bR\bunsigned\x12%\n" +
+	"\x0erequester_pays\x18\x06 \x01(\bR\rrequesterPays\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xd0\x02\n" +
@@ -5100,7 +5223,7 @@ func file_godwit_v1_transfer_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_transfer_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_godwit_v1_transfer_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_godwit_v1_transfer_proto_goTypes = []any{
 	(Transfer_Direction)(0),            // 0: godwit.v1.Transfer.Direction
 	(Transfer_Status)(0),               // 1: godwit.v1.Transfer.Status
@@ -5123,54 +5246,55 @@ var file_godwit_v1_transfer_proto_goTypes = []any{
 	(*CostClass)(nil),                  // 18: godwit.v1.CostClass
 	(*ExistsPolicy)(nil),               // 19: godwit.v1.ExistsPolicy
 	(*Endpoint)(nil),                   // 20: godwit.v1.Endpoint
-	(*Header)(nil),                     // 21: godwit.v1.Header
-	(*Progress)(nil),                   // 22: godwit.v1.Progress
-	(*Range)(nil),                      // 23: godwit.v1.Range
-	(*Owner)(nil),                      // 24: godwit.v1.Owner
-	(*Response)(nil),                   // 25: godwit.v1.Response
-	(*Error)(nil),                      // 26: godwit.v1.Error
-	(*Checksums)(nil),                  // 27: godwit.v1.Checksums
-	(*CreateTransferRequest)(nil),      // 28: godwit.v1.CreateTransferRequest
-	(*CreateTransfersRequest)(nil),     // 29: godwit.v1.CreateTransfersRequest
-	(*CreateTransfersResponse)(nil),    // 30: godwit.v1.CreateTransfersResponse
-	(*CreateTransferResult)(nil),       // 31: godwit.v1.CreateTransferResult
-	(*GetTransferRequest)(nil),         // 32: godwit.v1.GetTransferRequest
-	(*ListTransfersRequest)(nil),       // 33: godwit.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),      // 34: godwit.v1.ListTransfersResponse
-	(*GetSummaryRequest)(nil),          // 35: godwit.v1.GetSummaryRequest
-	(*Summary)(nil),                    // 36: godwit.v1.Summary
-	(*UpdateTransferRequest)(nil),      // 37: godwit.v1.UpdateTransferRequest
-	(*StartTransferRequest)(nil),       // 38: godwit.v1.StartTransferRequest
-	(*PauseTransferRequest)(nil),       // 39: godwit.v1.PauseTransferRequest
-	(*ResumeTransferRequest)(nil),      // 40: godwit.v1.ResumeTransferRequest
-	(*CancelTransferRequest)(nil),      // 41: godwit.v1.CancelTransferRequest
-	(*RetryTransferRequest)(nil),       // 42: godwit.v1.RetryTransferRequest
-	(*AcknowledgeTransferRequest)(nil), // 43: godwit.v1.AcknowledgeTransferRequest
-	(*DeleteTransferRequest)(nil),      // 44: godwit.v1.DeleteTransferRequest
-	(*DeleteTransferResponse)(nil),     // 45: godwit.v1.DeleteTransferResponse
-	(*BulkTransfersRequest)(nil),       // 46: godwit.v1.BulkTransfersRequest
-	(*BulkTransfersResponse)(nil),      // 47: godwit.v1.BulkTransfersResponse
-	(*WatchTransfersRequest)(nil),      // 48: godwit.v1.WatchTransfersRequest
-	(*WatchTransfersResponse)(nil),     // 49: godwit.v1.WatchTransfersResponse
-	(*SpoolSourceRequest)(nil),         // 50: godwit.v1.SpoolSourceRequest
-	(*SpoolSourceResponse)(nil),        // 51: godwit.v1.SpoolSourceResponse
-	(*ReadTransferRequest)(nil),        // 52: godwit.v1.ReadTransferRequest
-	(*ReadTransferResponse)(nil),       // 53: godwit.v1.ReadTransferResponse
-	(*LinkContentRequest)(nil),         // 54: godwit.v1.LinkContentRequest
-	(*LinkContentResponse)(nil),        // 55: godwit.v1.LinkContentResponse
-	(*InspectSourceRequest)(nil),       // 56: godwit.v1.InspectSourceRequest
-	(*InspectSourceResponse)(nil),      // 57: godwit.v1.InspectSourceResponse
-	(*FindResultRequest)(nil),          // 58: godwit.v1.FindResultRequest
-	(*FindResultResponse)(nil),         // 59: godwit.v1.FindResultResponse
-	(*ExplainTransferRequest)(nil),     // 60: godwit.v1.ExplainTransferRequest
-	(*ExplainTransferResponse)(nil),    // 61: godwit.v1.ExplainTransferResponse
-	nil,                                // 62: godwit.v1.Transfer.LabelsEntry
-	nil,                                // 63: godwit.v1.ListTransfersRequest.LabelsEntry
-	nil,                                // 64: godwit.v1.Summary.TransfersEntry
-	nil,                                // 65: godwit.v1.Summary.AttentionCodesEntry
-	nil,                                // 66: godwit.v1.BulkTransfersResponse.RefusedEntry
-	(*timestamppb.Timestamp)(nil),      // 67: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 68: google.protobuf.Duration
+	(*S3Settings)(nil),                 // 21: godwit.v1.S3Settings
+	(*Header)(nil),                     // 22: godwit.v1.Header
+	(*Progress)(nil),                   // 23: godwit.v1.Progress
+	(*Range)(nil),                      // 24: godwit.v1.Range
+	(*Owner)(nil),                      // 25: godwit.v1.Owner
+	(*Response)(nil),                   // 26: godwit.v1.Response
+	(*Error)(nil),                      // 27: godwit.v1.Error
+	(*Checksums)(nil),                  // 28: godwit.v1.Checksums
+	(*CreateTransferRequest)(nil),      // 29: godwit.v1.CreateTransferRequest
+	(*CreateTransfersRequest)(nil),     // 30: godwit.v1.CreateTransfersRequest
+	(*CreateTransfersResponse)(nil),    // 31: godwit.v1.CreateTransfersResponse
+	(*CreateTransferResult)(nil),       // 32: godwit.v1.CreateTransferResult
+	(*GetTransferRequest)(nil),         // 33: godwit.v1.GetTransferRequest
+	(*ListTransfersRequest)(nil),       // 34: godwit.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),      // 35: godwit.v1.ListTransfersResponse
+	(*GetSummaryRequest)(nil),          // 36: godwit.v1.GetSummaryRequest
+	(*Summary)(nil),                    // 37: godwit.v1.Summary
+	(*UpdateTransferRequest)(nil),      // 38: godwit.v1.UpdateTransferRequest
+	(*StartTransferRequest)(nil),       // 39: godwit.v1.StartTransferRequest
+	(*PauseTransferRequest)(nil),       // 40: godwit.v1.PauseTransferRequest
+	(*ResumeTransferRequest)(nil),      // 41: godwit.v1.ResumeTransferRequest
+	(*CancelTransferRequest)(nil),      // 42: godwit.v1.CancelTransferRequest
+	(*RetryTransferRequest)(nil),       // 43: godwit.v1.RetryTransferRequest
+	(*AcknowledgeTransferRequest)(nil), // 44: godwit.v1.AcknowledgeTransferRequest
+	(*DeleteTransferRequest)(nil),      // 45: godwit.v1.DeleteTransferRequest
+	(*DeleteTransferResponse)(nil),     // 46: godwit.v1.DeleteTransferResponse
+	(*BulkTransfersRequest)(nil),       // 47: godwit.v1.BulkTransfersRequest
+	(*BulkTransfersResponse)(nil),      // 48: godwit.v1.BulkTransfersResponse
+	(*WatchTransfersRequest)(nil),      // 49: godwit.v1.WatchTransfersRequest
+	(*WatchTransfersResponse)(nil),     // 50: godwit.v1.WatchTransfersResponse
+	(*SpoolSourceRequest)(nil),         // 51: godwit.v1.SpoolSourceRequest
+	(*SpoolSourceResponse)(nil),        // 52: godwit.v1.SpoolSourceResponse
+	(*ReadTransferRequest)(nil),        // 53: godwit.v1.ReadTransferRequest
+	(*ReadTransferResponse)(nil),       // 54: godwit.v1.ReadTransferResponse
+	(*LinkContentRequest)(nil),         // 55: godwit.v1.LinkContentRequest
+	(*LinkContentResponse)(nil),        // 56: godwit.v1.LinkContentResponse
+	(*InspectSourceRequest)(nil),       // 57: godwit.v1.InspectSourceRequest
+	(*InspectSourceResponse)(nil),      // 58: godwit.v1.InspectSourceResponse
+	(*FindResultRequest)(nil),          // 59: godwit.v1.FindResultRequest
+	(*FindResultResponse)(nil),         // 60: godwit.v1.FindResultResponse
+	(*ExplainTransferRequest)(nil),     // 61: godwit.v1.ExplainTransferRequest
+	(*ExplainTransferResponse)(nil),    // 62: godwit.v1.ExplainTransferResponse
+	nil,                                // 63: godwit.v1.Transfer.LabelsEntry
+	nil,                                // 64: godwit.v1.ListTransfersRequest.LabelsEntry
+	nil,                                // 65: godwit.v1.Summary.TransfersEntry
+	nil,                                // 66: godwit.v1.Summary.AttentionCodesEntry
+	nil,                                // 67: godwit.v1.BulkTransfersResponse.RefusedEntry
+	(*timestamppb.Timestamp)(nil),      // 68: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 69: google.protobuf.Duration
 }
 var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	0,   // 0: godwit.v1.Transfer.direction:type_name -> godwit.v1.Transfer.Direction
@@ -5179,129 +5303,130 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	20,  // 3: godwit.v1.Transfer.source:type_name -> godwit.v1.Endpoint
 	20,  // 4: godwit.v1.Transfer.destination:type_name -> godwit.v1.Endpoint
 	20,  // 5: godwit.v1.Transfer.mirrors:type_name -> godwit.v1.Endpoint
-	21,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
-	22,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
-	24,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
+	22,  // 6: godwit.v1.Transfer.headers:type_name -> godwit.v1.Header
+	23,  // 7: godwit.v1.Transfer.progress:type_name -> godwit.v1.Progress
+	25,  // 8: godwit.v1.Transfer.owner:type_name -> godwit.v1.Owner
 	4,   // 9: godwit.v1.Transfer.priority:type_name -> godwit.v1.PriorityClass.Priority
 	5,   // 10: godwit.v1.Transfer.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	25,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
-	26,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
-	27,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
-	62,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
-	67,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
-	67,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
+	26,  // 11: godwit.v1.Transfer.response:type_name -> godwit.v1.Response
+	27,  // 12: godwit.v1.Transfer.error:type_name -> godwit.v1.Error
+	28,  // 13: godwit.v1.Transfer.checksums:type_name -> godwit.v1.Checksums
+	63,  // 14: godwit.v1.Transfer.labels:type_name -> godwit.v1.Transfer.LabelsEntry
+	68,  // 15: godwit.v1.Transfer.create_time:type_name -> google.protobuf.Timestamp
+	68,  // 16: godwit.v1.Transfer.update_time:type_name -> google.protobuf.Timestamp
 	6,   // 17: godwit.v1.Transfer.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
-	67,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
-	67,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
+	68,  // 18: godwit.v1.Transfer.retry_time:type_name -> google.protobuf.Timestamp
+	68,  // 19: godwit.v1.Transfer.finish_time:type_name -> google.protobuf.Timestamp
 	14,  // 20: godwit.v1.Transfer.attempt_history:type_name -> godwit.v1.Attempt
-	67,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
+	68,  // 21: godwit.v1.Transfer.acknowledge_time:type_name -> google.protobuf.Timestamp
 	15,  // 22: godwit.v1.Transfer.resolver:type_name -> godwit.v1.Webhook
-	68,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
-	67,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	69,  // 23: godwit.v1.Transfer.attention_ttl:type_name -> google.protobuf.Duration
+	68,  // 24: godwit.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
 	20,  // 25: godwit.v1.Transfer.body_source:type_name -> godwit.v1.Endpoint
 	16,  // 26: godwit.v1.Transfer.notifications:type_name -> godwit.v1.Notification
 	10,  // 27: godwit.v1.Transfer.upload:type_name -> godwit.v1.Upload
 	9,   // 28: godwit.v1.Transfer.network:type_name -> godwit.v1.Network
 	20,  // 29: godwit.v1.Transfer.continue_from:type_name -> godwit.v1.Endpoint
-	21,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
-	67,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
-	26,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
-	68,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
+	22,  // 30: godwit.v1.Transfer.object_headers:type_name -> godwit.v1.Header
+	68,  // 31: godwit.v1.Transfer.start_time:type_name -> google.protobuf.Timestamp
+	27,  // 32: godwit.v1.Transfer.warnings:type_name -> godwit.v1.Error
+	69,  // 33: godwit.v1.Network.first_byte_timeout:type_name -> google.protobuf.Duration
 	11,  // 34: godwit.v1.Upload.form:type_name -> godwit.v1.Form
 	13,  // 35: godwit.v1.Upload.presigned:type_name -> godwit.v1.Presigned
-	67,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
-	67,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
+	68,  // 36: godwit.v1.Upload.expire_time:type_name -> google.protobuf.Timestamp
+	68,  // 37: godwit.v1.Upload.source_time:type_name -> google.protobuf.Timestamp
 	12,  // 38: godwit.v1.Form.parts:type_name -> godwit.v1.FormPart
-	21,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
+	22,  // 39: godwit.v1.FormPart.headers:type_name -> godwit.v1.Header
 	20,  // 40: godwit.v1.FormPart.source:type_name -> godwit.v1.Endpoint
-	67,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
-	67,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	26,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
-	21,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
+	68,  // 41: godwit.v1.FormPart.source_time:type_name -> google.protobuf.Timestamp
+	68,  // 42: godwit.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	27,  // 43: godwit.v1.Attempt.error:type_name -> godwit.v1.Error
+	22,  // 44: godwit.v1.Webhook.headers:type_name -> godwit.v1.Header
 	3,   // 45: godwit.v1.Webhook.format:type_name -> godwit.v1.Webhook.Format
-	68,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
-	68,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
-	21,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
+	69,  // 46: godwit.v1.Webhook.timeout:type_name -> google.protobuf.Duration
+	69,  // 47: godwit.v1.Notification.ttl:type_name -> google.protobuf.Duration
+	22,  // 48: godwit.v1.Endpoint.headers:type_name -> godwit.v1.Header
 	9,   // 49: godwit.v1.Endpoint.network:type_name -> godwit.v1.Network
-	23,  // 50: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
-	21,  // 51: godwit.v1.Response.headers:type_name -> godwit.v1.Header
-	8,   // 52: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 53: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
-	31,  // 54: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
-	8,   // 55: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
-	26,  // 56: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
-	1,   // 57: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
-	63,  // 58: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
-	0,   // 59: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	8,   // 60: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	64,  // 61: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	65,  // 62: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	21,  // 63: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 64: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 65: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	21,  // 66: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 67: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	67,  // 68: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 69: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	33,  // 70: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	66,  // 71: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 72: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	23,  // 73: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	68,  // 74: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	67,  // 75: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 76: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	25,  // 77: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 78: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 79: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 80: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	26,  // 81: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	28,  // 82: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	29,  // 83: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	32,  // 84: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	33,  // 85: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	35,  // 86: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	37,  // 87: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	38,  // 88: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	39,  // 89: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	40,  // 90: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	41,  // 91: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	42,  // 92: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	43,  // 93: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	46,  // 94: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	44,  // 95: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	48,  // 96: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	50,  // 97: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	52,  // 98: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	54,  // 99: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	56,  // 100: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	58,  // 101: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	60,  // 102: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 103: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	30,  // 104: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 105: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	34,  // 106: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	36,  // 107: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 108: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 109: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 110: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 111: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 112: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 113: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 114: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	47,  // 115: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	45,  // 116: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	49,  // 117: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	51,  // 118: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	53,  // 119: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	55,  // 120: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	57,  // 121: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	59,  // 122: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	61,  // 123: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	103, // [103:124] is the sub-list for method output_type
-	82,  // [82:103] is the sub-list for method input_type
-	82,  // [82:82] is the sub-list for extension type_name
-	82,  // [82:82] is the sub-list for extension extendee
-	0,   // [0:82] is the sub-list for field type_name
+	21,  // 50: godwit.v1.Endpoint.s3:type_name -> godwit.v1.S3Settings
+	24,  // 51: godwit.v1.Progress.ranges:type_name -> godwit.v1.Range
+	22,  // 52: godwit.v1.Response.headers:type_name -> godwit.v1.Header
+	8,   // 53: godwit.v1.CreateTransferRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 54: godwit.v1.CreateTransfersRequest.transfers:type_name -> godwit.v1.Transfer
+	32,  // 55: godwit.v1.CreateTransfersResponse.results:type_name -> godwit.v1.CreateTransferResult
+	8,   // 56: godwit.v1.CreateTransferResult.transfer:type_name -> godwit.v1.Transfer
+	27,  // 57: godwit.v1.CreateTransferResult.error:type_name -> godwit.v1.Error
+	1,   // 58: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
+	64,  // 59: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
+	0,   // 60: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
+	8,   // 61: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	65,  // 62: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	66,  // 63: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	22,  // 64: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 65: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 66: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	22,  // 67: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 68: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	68,  // 69: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 70: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	34,  // 71: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	67,  // 72: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 73: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	24,  // 74: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	69,  // 75: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	68,  // 76: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 77: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	26,  // 78: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 79: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 80: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 81: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	27,  // 82: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	29,  // 83: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	30,  // 84: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	33,  // 85: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	34,  // 86: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	36,  // 87: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	38,  // 88: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	39,  // 89: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	40,  // 90: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	41,  // 91: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	42,  // 92: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	43,  // 93: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	44,  // 94: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	47,  // 95: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	45,  // 96: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	49,  // 97: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	51,  // 98: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	53,  // 99: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	55,  // 100: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	57,  // 101: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	59,  // 102: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	61,  // 103: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 104: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	31,  // 105: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 106: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	35,  // 107: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	37,  // 108: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 109: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 110: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 111: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 112: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 113: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 114: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 115: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	48,  // 116: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	46,  // 117: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	50,  // 118: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	52,  // 119: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	54,  // 120: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	56,  // 121: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	58,  // 122: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	60,  // 123: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	62,  // 124: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	104, // [104:125] is the sub-list for method output_type
+	83,  // [83:104] is the sub-list for method input_type
+	83,  // [83:83] is the sub-list for extension type_name
+	83,  // [83:83] is the sub-list for extension extendee
+	0,   // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }
@@ -5311,19 +5436,19 @@ func file_godwit_v1_transfer_proto_init() {
 	}
 	file_godwit_v1_transfer_proto_msgTypes[0].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[7].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[14].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[19].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[15].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[20].OneofWrappers = []any{}
 	file_godwit_v1_transfer_proto_msgTypes[21].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[29].OneofWrappers = []any{}
-	file_godwit_v1_transfer_proto_msgTypes[49].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[22].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[30].OneofWrappers = []any{}
+	file_godwit_v1_transfer_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_transfer_proto_rawDesc), len(file_godwit_v1_transfer_proto_rawDesc)),
 			NumEnums:      8,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

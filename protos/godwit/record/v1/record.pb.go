@@ -1293,9 +1293,11 @@ type Spec struct {
 	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
 	IdentitySettings string `protobuf:"bytes,37,opt,name=identity_settings,json=identitySettings,proto3" json:"identity_settings,omitempty"`
 	// The location of the previous version, if that is not the destination.
-	Previous      string `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Previous           string   `protobuf:"bytes,40,opt,name=previous,proto3" json:"previous,omitempty"`
+	SourceAccount      *Account `protobuf:"bytes,60,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
+	DestinationAccount *Account `protobuf:"bytes,61,opt,name=destination_account,json=destinationAccount,proto3" json:"destination_account,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Spec) Reset() {
@@ -1573,6 +1575,326 @@ func (x *Spec) GetPrevious() string {
 	return ""
 }
 
+func (x *Spec) GetSourceAccount() *Account {
+	if x != nil {
+		return x.SourceAccount
+	}
+	return nil
+}
+
+func (x *Spec) GetDestinationAccount() *Account {
+	if x != nil {
+		return x.DestinationAccount
+	}
+	return nil
+}
+
+// Account selects the server and the credentials for one end of a transfer.
+type Account struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Remote        string                 `protobuf:"bytes,1,opt,name=remote,proto3" json:"remote,omitempty"`
+	Endpoint      string                 `protobuf:"bytes,2,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	Region        string                 `protobuf:"bytes,3,opt,name=region,proto3" json:"region,omitempty"`
+	Addressing    string                 `protobuf:"bytes,4,opt,name=addressing,proto3" json:"addressing,omitempty"`
+	Profile       string                 `protobuf:"bytes,5,opt,name=profile,proto3" json:"profile,omitempty"`
+	Unsigned      bool                   `protobuf:"varint,6,opt,name=unsigned,proto3" json:"unsigned,omitempty"`
+	RequesterPays bool                   `protobuf:"varint,7,opt,name=requester_pays,json=requesterPays,proto3" json:"requester_pays,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Account) Reset() {
+	*x = Account{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Account) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Account) ProtoMessage() {}
+
+func (x *Account) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Account.ProtoReflect.Descriptor instead.
+func (*Account) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Account) GetRemote() string {
+	if x != nil {
+		return x.Remote
+	}
+	return ""
+}
+
+func (x *Account) GetEndpoint() string {
+	if x != nil {
+		return x.Endpoint
+	}
+	return ""
+}
+
+func (x *Account) GetRegion() string {
+	if x != nil {
+		return x.Region
+	}
+	return ""
+}
+
+func (x *Account) GetAddressing() string {
+	if x != nil {
+		return x.Addressing
+	}
+	return ""
+}
+
+func (x *Account) GetProfile() string {
+	if x != nil {
+		return x.Profile
+	}
+	return ""
+}
+
+func (x *Account) GetUnsigned() bool {
+	if x != nil {
+		return x.Unsigned
+	}
+	return false
+}
+
+func (x *Account) GetRequesterPays() bool {
+	if x != nil {
+		return x.RequesterPays
+	}
+	return false
+}
+
+// Remote is the record remotes/<name>.
+type Remote struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Unique, so that two bodies are never equal.
+	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
+	// A sealed RemoteSecret; empty if the remote has no secret.
+	Sealed []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Root   string `protobuf:"bytes,3,opt,name=root,proto3" json:"root,omitempty"`
+	// The name and the S3 settings.
+	Account       *Account               `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"`
+	ReadOnly      bool                   `protobuf:"varint,5,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
+	HostKey       string                 `protobuf:"bytes,7,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
+	Authorities   string                 `protobuf:"bytes,8,opt,name=authorities,proto3" json:"authorities,omitempty"`
+	Created       *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=created,proto3" json:"created,omitempty"`
+	Updated       *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=updated,proto3" json:"updated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Remote) Reset() {
+	*x = Remote{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Remote) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Remote) ProtoMessage() {}
+
+func (x *Remote) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Remote.ProtoReflect.Descriptor instead.
+func (*Remote) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Remote) GetWriteId() []byte {
+	if x != nil {
+		return x.WriteId
+	}
+	return nil
+}
+
+func (x *Remote) GetSealed() []byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+func (x *Remote) GetRoot() string {
+	if x != nil {
+		return x.Root
+	}
+	return ""
+}
+
+func (x *Remote) GetAccount() *Account {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
+func (x *Remote) GetReadOnly() bool {
+	if x != nil {
+		return x.ReadOnly
+	}
+	return false
+}
+
+func (x *Remote) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Remote) GetHostKey() string {
+	if x != nil {
+		return x.HostKey
+	}
+	return ""
+}
+
+func (x *Remote) GetAuthorities() string {
+	if x != nil {
+		return x.Authorities
+	}
+	return ""
+}
+
+func (x *Remote) GetCreated() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Created
+	}
+	return nil
+}
+
+func (x *Remote) GetUpdated() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Updated
+	}
+	return nil
+}
+
+type RemoteSecret struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The server that the secret was given for. The secret is not used at any other.
+	Recipient       string `protobuf:"bytes,1,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	AccessKeyId     string `protobuf:"bytes,2,opt,name=access_key_id,json=accessKeyId,proto3" json:"access_key_id,omitempty"`
+	SecretAccessKey string `protobuf:"bytes,3,opt,name=secret_access_key,json=secretAccessKey,proto3" json:"secret_access_key,omitempty"`
+	SessionToken    string `protobuf:"bytes,4,opt,name=session_token,json=sessionToken,proto3" json:"session_token,omitempty"`
+	Password        string `protobuf:"bytes,5,opt,name=password,proto3" json:"password,omitempty"`
+	Token           string `protobuf:"bytes,6,opt,name=token,proto3" json:"token,omitempty"`
+	PrivateKey      string `protobuf:"bytes,7,opt,name=private_key,json=privateKey,proto3" json:"private_key,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *RemoteSecret) Reset() {
+	*x = RemoteSecret{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoteSecret) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoteSecret) ProtoMessage() {}
+
+func (x *RemoteSecret) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoteSecret.ProtoReflect.Descriptor instead.
+func (*RemoteSecret) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RemoteSecret) GetRecipient() string {
+	if x != nil {
+		return x.Recipient
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetAccessKeyId() string {
+	if x != nil {
+		return x.AccessKeyId
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetSecretAccessKey() string {
+	if x != nil {
+		return x.SecretAccessKey
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetSessionToken() string {
+	if x != nil {
+		return x.SessionToken
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetPassword() string {
+	if x != nil {
+		return x.Password
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *RemoteSecret) GetPrivateKey() string {
+	if x != nil {
+		return x.PrivateKey
+	}
+	return ""
+}
+
 // Pin is what stored content must be, to be what it was.
 type Pin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1585,7 +1907,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1597,7 +1919,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[11]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1610,7 +1932,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Pin) GetEtag() string {
@@ -1647,7 +1969,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1981,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[12]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1994,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Notification) GetChannel() string {
@@ -1737,7 +2059,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +2071,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[13]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +2084,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Secret) GetSource() string {
@@ -1892,7 +2214,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +2226,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[14]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +2239,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Network) GetProxy() string {
@@ -2037,7 +2359,7 @@ type Outgoing struct {
 
 func (x *Outgoing) Reset() {
 	*x = Outgoing{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2049,7 +2371,7 @@ func (x *Outgoing) String() string {
 func (*Outgoing) ProtoMessage() {}
 
 func (x *Outgoing) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[15]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2062,7 +2384,7 @@ func (x *Outgoing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outgoing.ProtoReflect.Descriptor instead.
 func (*Outgoing) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Outgoing) GetProtocol() string {
@@ -2198,7 +2520,7 @@ type FormPart struct {
 
 func (x *FormPart) Reset() {
 	*x = FormPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2532,7 @@ func (x *FormPart) String() string {
 func (*FormPart) ProtoMessage() {}
 
 func (x *FormPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[16]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2545,7 @@ func (x *FormPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormPart.ProtoReflect.Descriptor instead.
 func (*FormPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FormPart) GetName() string {
@@ -2292,7 +2614,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2626,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[17]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2639,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Session) GetProtocol() string {
@@ -2438,7 +2760,7 @@ type SessionPart struct {
 
 func (x *SessionPart) Reset() {
 	*x = SessionPart{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +2772,7 @@ func (x *SessionPart) String() string {
 func (*SessionPart) ProtoMessage() {}
 
 func (x *SessionPart) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[18]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +2785,7 @@ func (x *SessionPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionPart.ProtoReflect.Descriptor instead.
 func (*SessionPart) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SessionPart) GetNumber() int32 {
@@ -2511,7 +2833,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2845,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[19]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2858,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Header) GetName() string {
@@ -2594,7 +2916,7 @@ type Generation struct {
 
 func (x *Generation) Reset() {
 	*x = Generation{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2606,7 +2928,7 @@ func (x *Generation) String() string {
 func (*Generation) ProtoMessage() {}
 
 func (x *Generation) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[20]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2619,7 +2941,7 @@ func (x *Generation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Generation.ProtoReflect.Descriptor instead.
 func (*Generation) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Generation) GetNumber() int32 {
@@ -2793,7 +3115,7 @@ type Upload struct {
 
 func (x *Upload) Reset() {
 	*x = Upload{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2805,7 +3127,7 @@ func (x *Upload) String() string {
 func (*Upload) ProtoMessage() {}
 
 func (x *Upload) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[21]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2818,7 +3140,7 @@ func (x *Upload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upload.ProtoReflect.Descriptor instead.
 func (*Upload) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Upload) GetName() string {
@@ -2847,7 +3169,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3181,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[22]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3194,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Part) GetNumber() int32 {
@@ -2914,7 +3236,7 @@ type Response struct {
 
 func (x *Response) Reset() {
 	*x = Response{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2926,7 +3248,7 @@ func (x *Response) String() string {
 func (*Response) ProtoMessage() {}
 
 func (x *Response) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[23]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2939,7 +3261,7 @@ func (x *Response) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Response.ProtoReflect.Descriptor instead.
 func (*Response) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Response) GetActualUrl() string {
@@ -2978,7 +3300,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3312,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[24]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3325,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Error) GetCode() string {
@@ -3103,7 +3425,7 @@ type CompletionGroup struct {
 
 func (x *CompletionGroup) Reset() {
 	*x = CompletionGroup{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3437,7 @@ func (x *CompletionGroup) String() string {
 func (*CompletionGroup) ProtoMessage() {}
 
 func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[25]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3450,7 @@ func (x *CompletionGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompletionGroup.ProtoReflect.Descriptor instead.
 func (*CompletionGroup) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CompletionGroup) GetId() string {
@@ -3353,7 +3675,7 @@ type TaskSpec struct {
 
 func (x *TaskSpec) Reset() {
 	*x = TaskSpec{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3687,7 @@ func (x *TaskSpec) String() string {
 func (*TaskSpec) ProtoMessage() {}
 
 func (x *TaskSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[26]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3700,7 @@ func (x *TaskSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskSpec.ProtoReflect.Descriptor instead.
 func (*TaskSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TaskSpec) GetKind() string {
@@ -3508,7 +3830,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3520,7 +3842,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[27]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3533,7 +3855,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Task) GetId() string {
@@ -3670,7 +3992,7 @@ type TaskAttempt struct {
 
 func (x *TaskAttempt) Reset() {
 	*x = TaskAttempt{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3682,7 +4004,7 @@ func (x *TaskAttempt) String() string {
 func (*TaskAttempt) ProtoMessage() {}
 
 func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[28]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3695,7 +4017,7 @@ func (x *TaskAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskAttempt.ProtoReflect.Descriptor instead.
 func (*TaskAttempt) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TaskAttempt) GetStart() *timestamppb.Timestamp {
@@ -3768,7 +4090,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +4102,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[29]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +4115,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Group) GetName() string {
@@ -3881,7 +4203,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +4215,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[30]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +4228,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Link) GetWriteId() []byte {
@@ -3941,7 +4263,7 @@ type LinkUsage struct {
 
 func (x *LinkUsage) Reset() {
 	*x = LinkUsage{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3953,7 +4275,7 @@ func (x *LinkUsage) String() string {
 func (*LinkUsage) ProtoMessage() {}
 
 func (x *LinkUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[31]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3966,7 +4288,7 @@ func (x *LinkUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkUsage.ProtoReflect.Descriptor instead.
 func (*LinkUsage) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LinkUsage) GetStart() *timestamppb.Timestamp {
@@ -3995,7 +4317,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4329,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[32]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4342,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -4057,7 +4379,7 @@ type WarmSet struct {
 
 func (x *WarmSet) Reset() {
 	*x = WarmSet{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4069,7 +4391,7 @@ func (x *WarmSet) String() string {
 func (*WarmSet) ProtoMessage() {}
 
 func (x *WarmSet) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[33]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4082,7 +4404,7 @@ func (x *WarmSet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmSet.ProtoReflect.Descriptor instead.
 func (*WarmSet) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WarmSet) GetWriteId() []byte {
@@ -4132,7 +4454,7 @@ type WarmState struct {
 
 func (x *WarmState) Reset() {
 	*x = WarmState{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4466,7 @@ func (x *WarmState) String() string {
 func (*WarmState) ProtoMessage() {}
 
 func (x *WarmState) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[34]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4157,7 +4479,7 @@ func (x *WarmState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmState.ProtoReflect.Descriptor instead.
 func (*WarmState) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *WarmState) GetDownload() *Spec {
@@ -4330,7 +4652,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4664,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[35]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4677,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -4431,7 +4753,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4443,7 +4765,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[36]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4456,7 +4778,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -4681,8 +5003,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xa6\n" +
-	"\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xb4\v\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -4724,11 +5045,44 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bno_share\x18  \x01(\bR\anoShare\x12%\n" +
 	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +
 	"\x11identity_settings\x18% \x01(\tR\x10identitySettings\x12\x1a\n" +
-	"\bprevious\x18( \x01(\tR\bprevious\x1a9\n" +
+	"\bprevious\x18( \x01(\tR\bprevious\x12@\n" +
+	"\x0esource_account\x18< \x01(\v2\x19.godwit.record.v1.AccountR\rsourceAccount\x12J\n" +
+	"\x13destination_account\x18= \x01(\v2\x19.godwit.record.v1.AccountR\x12destinationAccount\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_size\"e\n" +
+	"\x05_size\"\xd2\x01\n" +
+	"\aAccount\x12\x16\n" +
+	"\x06remote\x18\x01 \x01(\tR\x06remote\x12\x1a\n" +
+	"\bendpoint\x18\x02 \x01(\tR\bendpoint\x12\x16\n" +
+	"\x06region\x18\x03 \x01(\tR\x06region\x12\x1e\n" +
+	"\n" +
+	"addressing\x18\x04 \x01(\tR\n" +
+	"addressing\x12\x18\n" +
+	"\aprofile\x18\x05 \x01(\tR\aprofile\x12\x1a\n" +
+	"\bunsigned\x18\x06 \x01(\bR\bunsigned\x12%\n" +
+	"\x0erequester_pays\x18\a \x01(\bR\rrequesterPays\"\xde\x02\n" +
+	"\x06Remote\x12\x19\n" +
+	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x12\n" +
+	"\x04root\x18\x03 \x01(\tR\x04root\x123\n" +
+	"\aaccount\x18\x04 \x01(\v2\x19.godwit.record.v1.AccountR\aaccount\x12\x1b\n" +
+	"\tread_only\x18\x05 \x01(\bR\breadOnly\x12\x12\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\x12\x19\n" +
+	"\bhost_key\x18\a \x01(\tR\ahostKey\x12 \n" +
+	"\vauthorities\x18\b \x01(\tR\vauthorities\x124\n" +
+	"\acreated\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\acreated\x124\n" +
+	"\aupdated\x18\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\aupdated\"\xf4\x01\n" +
+	"\fRemoteSecret\x12\x1c\n" +
+	"\trecipient\x18\x01 \x01(\tR\trecipient\x12\"\n" +
+	"\raccess_key_id\x18\x02 \x01(\tR\vaccessKeyId\x12*\n" +
+	"\x11secret_access_key\x18\x03 \x01(\tR\x0fsecretAccessKey\x12#\n" +
+	"\rsession_token\x18\x04 \x01(\tR\fsessionToken\x12\x1a\n" +
+	"\bpassword\x18\x05 \x01(\tR\bpassword\x12\x14\n" +
+	"\x05token\x18\x06 \x01(\tR\x05token\x12\x1f\n" +
+	"\vprivate_key\x18\a \x01(\tR\n" +
+	"privateKey\"e\n" +
 	"\x03Pin\x12\x12\n" +
 	"\x04etag\x18\x01 \x01(\tR\x04etag\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x126\n" +
@@ -5055,7 +5409,7 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_record_proto_rawDescData
 }
 
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: godwit.record.v1.Envelope
 	(*Owner)(nil),                 // 1: godwit.record.v1.Owner
@@ -5068,143 +5422,151 @@ var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Fallback)(nil),              // 8: godwit.record.v1.Fallback
 	(*Attempt)(nil),               // 9: godwit.record.v1.Attempt
 	(*Spec)(nil),                  // 10: godwit.record.v1.Spec
-	(*Pin)(nil),                   // 11: godwit.record.v1.Pin
-	(*Notification)(nil),          // 12: godwit.record.v1.Notification
-	(*Secret)(nil),                // 13: godwit.record.v1.Secret
-	(*Network)(nil),               // 14: godwit.record.v1.Network
-	(*Outgoing)(nil),              // 15: godwit.record.v1.Outgoing
-	(*FormPart)(nil),              // 16: godwit.record.v1.FormPart
-	(*Session)(nil),               // 17: godwit.record.v1.Session
-	(*SessionPart)(nil),           // 18: godwit.record.v1.SessionPart
-	(*Header)(nil),                // 19: godwit.record.v1.Header
-	(*Generation)(nil),            // 20: godwit.record.v1.Generation
-	(*Upload)(nil),                // 21: godwit.record.v1.Upload
-	(*Part)(nil),                  // 22: godwit.record.v1.Part
-	(*Response)(nil),              // 23: godwit.record.v1.Response
-	(*Error)(nil),                 // 24: godwit.record.v1.Error
-	(*CompletionGroup)(nil),       // 25: godwit.record.v1.CompletionGroup
-	(*TaskSpec)(nil),              // 26: godwit.record.v1.TaskSpec
-	(*Task)(nil),                  // 27: godwit.record.v1.Task
-	(*TaskAttempt)(nil),           // 28: godwit.record.v1.TaskAttempt
-	(*Group)(nil),                 // 29: godwit.record.v1.Group
-	(*Link)(nil),                  // 30: godwit.record.v1.Link
-	(*LinkUsage)(nil),             // 31: godwit.record.v1.LinkUsage
-	(*LinkOpening)(nil),           // 32: godwit.record.v1.LinkOpening
-	(*WarmSet)(nil),               // 33: godwit.record.v1.WarmSet
-	(*WarmState)(nil),             // 34: godwit.record.v1.WarmState
-	(*WarmItem)(nil),              // 35: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 36: godwit.record.v1.WarmVersion
-	nil,                           // 37: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 38: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 39: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 40: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 41: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 42: google.protobuf.Duration
+	(*Account)(nil),               // 11: godwit.record.v1.Account
+	(*Remote)(nil),                // 12: godwit.record.v1.Remote
+	(*RemoteSecret)(nil),          // 13: godwit.record.v1.RemoteSecret
+	(*Pin)(nil),                   // 14: godwit.record.v1.Pin
+	(*Notification)(nil),          // 15: godwit.record.v1.Notification
+	(*Secret)(nil),                // 16: godwit.record.v1.Secret
+	(*Network)(nil),               // 17: godwit.record.v1.Network
+	(*Outgoing)(nil),              // 18: godwit.record.v1.Outgoing
+	(*FormPart)(nil),              // 19: godwit.record.v1.FormPart
+	(*Session)(nil),               // 20: godwit.record.v1.Session
+	(*SessionPart)(nil),           // 21: godwit.record.v1.SessionPart
+	(*Header)(nil),                // 22: godwit.record.v1.Header
+	(*Generation)(nil),            // 23: godwit.record.v1.Generation
+	(*Upload)(nil),                // 24: godwit.record.v1.Upload
+	(*Part)(nil),                  // 25: godwit.record.v1.Part
+	(*Response)(nil),              // 26: godwit.record.v1.Response
+	(*Error)(nil),                 // 27: godwit.record.v1.Error
+	(*CompletionGroup)(nil),       // 28: godwit.record.v1.CompletionGroup
+	(*TaskSpec)(nil),              // 29: godwit.record.v1.TaskSpec
+	(*Task)(nil),                  // 30: godwit.record.v1.Task
+	(*TaskAttempt)(nil),           // 31: godwit.record.v1.TaskAttempt
+	(*Group)(nil),                 // 32: godwit.record.v1.Group
+	(*Link)(nil),                  // 33: godwit.record.v1.Link
+	(*LinkUsage)(nil),             // 34: godwit.record.v1.LinkUsage
+	(*LinkOpening)(nil),           // 35: godwit.record.v1.LinkOpening
+	(*WarmSet)(nil),               // 36: godwit.record.v1.WarmSet
+	(*WarmState)(nil),             // 37: godwit.record.v1.WarmState
+	(*WarmItem)(nil),              // 38: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 39: godwit.record.v1.WarmVersion
+	nil,                           // 40: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 41: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 42: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 43: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
-	1,  // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
-	41, // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	42, // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	1,  // 3: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	20, // 4: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	41, // 5: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	23, // 6: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	24, // 7: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	21, // 8: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	41, // 9: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	41, // 10: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	41, // 11: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	10, // 12: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	9,  // 13: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	41, // 14: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	41, // 15: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	8,  // 16: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	41, // 17: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	41, // 18: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	41, // 19: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	7,  // 20: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	6,  // 21: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	41, // 22: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	41, // 23: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	24, // 24: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	37, // 25: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	11, // 26: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	12, // 27: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	41, // 28: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	41, // 29: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	19, // 30: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	15, // 31: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	17, // 32: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	21, // 33: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	14, // 34: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	19, // 35: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	19, // 36: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	14, // 37: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	11, // 38: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	16, // 39: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	19, // 40: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	11, // 41: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	18, // 42: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	41, // 43: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	41, // 44: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	21, // 45: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	22, // 46: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	22, // 47: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	24, // 48: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	11, // 49: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	19, // 50: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	41, // 51: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	41, // 52: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	38, // 53: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	12, // 54: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	41, // 55: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	41, // 56: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	41, // 57: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	24, // 58: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	10, // 59: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	13, // 60: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	41, // 61: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	19, // 62: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	28, // 63: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	41, // 64: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	41, // 65: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	41, // 66: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	24, // 67: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	41, // 68: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	41, // 69: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	41, // 70: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	41, // 71: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	24, // 72: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	39, // 73: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	40, // 74: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	41, // 75: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	41, // 76: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	31, // 77: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	32, // 78: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	41, // 79: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	41, // 80: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	41, // 81: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	10, // 82: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	13, // 83: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	25, // 84: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	26, // 85: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	41, // 86: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	41, // 87: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	41, // 88: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	41, // 89: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	41, // 90: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	35, // 91: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	24, // 92: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	24, // 93: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	36, // 94: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	41, // 95: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	41, // 96: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	24, // 97: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	98, // [98:98] is the sub-list for method output_type
-	98, // [98:98] is the sub-list for method input_type
-	98, // [98:98] is the sub-list for extension type_name
-	98, // [98:98] is the sub-list for extension extendee
-	0,  // [0:98] is the sub-list for field type_name
+	1,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
+	44,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	45,  // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	1,   // 3: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
+	23,  // 4: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	44,  // 5: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	26,  // 6: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	27,  // 7: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	24,  // 8: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	44,  // 9: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	44,  // 10: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	44,  // 11: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	10,  // 12: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	9,   // 13: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	44,  // 14: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	44,  // 15: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	8,   // 16: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	44,  // 17: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	44,  // 18: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	44,  // 19: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	7,   // 20: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	6,   // 21: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	44,  // 22: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	44,  // 23: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	27,  // 24: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	40,  // 25: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	14,  // 26: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	15,  // 27: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	44,  // 28: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	11,  // 29: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	11,  // 30: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	11,  // 31: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	44,  // 32: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	44,  // 33: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	44,  // 34: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	22,  // 35: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	18,  // 36: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	20,  // 37: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	24,  // 38: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	17,  // 39: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	22,  // 40: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	22,  // 41: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	17,  // 42: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	14,  // 43: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	19,  // 44: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	22,  // 45: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	14,  // 46: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	21,  // 47: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	44,  // 48: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	44,  // 49: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	24,  // 50: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	25,  // 51: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	25,  // 52: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	27,  // 53: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	14,  // 54: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	22,  // 55: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	44,  // 56: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	44,  // 57: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	41,  // 58: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	15,  // 59: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	44,  // 60: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	44,  // 61: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	44,  // 62: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	27,  // 63: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	10,  // 64: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	16,  // 65: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	44,  // 66: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	22,  // 67: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	31,  // 68: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	44,  // 69: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	44,  // 70: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	44,  // 71: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	27,  // 72: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	44,  // 73: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	44,  // 74: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	44,  // 75: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	44,  // 76: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	27,  // 77: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	42,  // 78: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	43,  // 79: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	44,  // 80: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	44,  // 81: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	34,  // 82: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	35,  // 83: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	44,  // 84: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	44,  // 85: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	44,  // 86: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	10,  // 87: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	16,  // 88: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	28,  // 89: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	29,  // 90: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	44,  // 91: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	44,  // 92: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	44,  // 93: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	44,  // 94: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	44,  // 95: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	38,  // 96: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	27,  // 97: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	27,  // 98: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	39,  // 99: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	44,  // 100: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	44,  // 101: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	27,  // 102: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	103, // [103:103] is the sub-list for method output_type
+	103, // [103:103] is the sub-list for method input_type
+	103, // [103:103] is the sub-list for extension type_name
+	103, // [103:103] is the sub-list for extension extendee
+	0,   // [0:103] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -5214,16 +5576,16 @@ func file_godwit_record_v1_record_proto_init() {
 	}
 	file_godwit_record_v1_record_proto_msgTypes[5].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[10].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[20].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[28].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[36].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[23].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[31].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,181 @@
+package record
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// RemotePrefix is the prefix for the records of remotes.
+const RemotePrefix = "remotes/"
+
+// Remote reads a remote. It fails with remote.not_found if there is none. A secret that cannot be
+// opened is reported in the remote, so that the remote can still be shown, repaired and removed.
+func (w *Store) Remote(ctx context.Context, name string) (remote.Remote, error) {
+	m, version, err := w.readRemote(ctx, name)
+	switch {
+	case err != nil:
+		return remote.Remote{}, err
+	case version == "":
+		return remote.Remote{}, remote.NotFound(name)
+	}
+	return w.decodeRemote(m), nil
+}
+
+// Remotes returns the names of remotes after the given name, in order.
+func (w *Store) Remotes(ctx context.Context, after string, limit int) ([]string, error) {
+	if after != "" {
+		after = RemotePrefix + after
+	}
+	keys, err := w.Records.List(ctx, RemotePrefix, after, limit)
+	if err != nil {
+		return nil, StoreError(err)
+	}
+	for i, key := range keys {
+		keys[i] = IDOfKey(key)
+	}
+	return keys, nil
+}
+
+// ChangeRemote changes a remote, which has no name if it does not exist, and returns the result.
+// Change may be called several times; its errors are returned.
+func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
+	var err error
+	for range linkConflicts {
+		m, version, readErr := w.readRemote(ctx, name)
+		if readErr != nil {
+			return remote.Remote{}, readErr
+		}
+		r := w.decodeRemote(m)
+		if err := change(&r); err != nil {
+			return r, err
+		}
+		body, encodeErr := w.encodeRemote(m, &r)
+		if encodeErr != nil {
+			return r, fmt.Errorf("encode remote %s: %w", name, encodeErr)
+		}
+		if _, err = w.WriteOnce(ctx, RemotePrefix+name, version, body); err == nil {
+			return r, nil
+		}
+		if !storage.IsLost(err) {
+			break
+		}
+	}
+	return remote.Remote{}, StoreError(err)
+}
+
+// DeleteRemote deletes a remote, even if its record is damaged.
+func (w *Store) DeleteRemote(ctx context.Context, name string) error {
+	var err error
+	for range linkConflicts {
+		var rec storage.Record
+		if rec, err = w.Records.Get(ctx, RemotePrefix+name); storage.KindOf(err) == storage.ErrNotFound {
+			return remote.NotFound(name)
+		}
+		if err == nil {
+			err = w.Records.Delete(ctx, RemotePrefix+name, rec.Version)
+		}
+		if err == nil {
+			return nil
+		}
+		if storage.KindOf(err) != storage.ErrMismatch {
+			break
+		}
+	}
+	return StoreError(err)
+}
+
+// readRemote returns an empty message and version if there is no such remote.
+func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, storage.Version, error) {
+	m := &recordpb.Remote{}
+	rec, err := w.Records.Get(ctx, RemotePrefix+name)
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return m, "", nil
+	case err != nil:
+		return nil, "", StoreError(err)
+	case proto.Unmarshal(rec.Body, m) != nil || m.GetAccount().GetRemote() != name:
+		return nil, "", errcode.Errorf(errcode.StoreCorrupt, "the record of remote %s is damaged; remove the remote and create it again", name)
+	}
+	return m, rec.Version, nil
+}
+
+func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
+	account := decodeAccount(m.GetAccount())
+	r := remote.Remote{
+		Name: account.Remote, Root: m.GetRoot(), S3: account.S3, ReadOnly: m.GetReadOnly(),
+		User: m.GetUser(), HostKey: m.GetHostKey(), Authorities: m.GetAuthorities(),
+		Created: FromTimestamp(m.GetCreated()), Updated: FromTimestamp(m.GetUpdated()),
+	}
+	if len(m.GetSealed()) == 0 {
+		return r
+	}
+	var s recordpb.RemoteSecret
+	plain, err := w.Sealer.Open(RemotePrefix+r.Name, m.GetSealed())
+	switch {
+	case err != nil:
+		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s is damaged or was sealed with another secrets key", r.Name)
+	case proto.Unmarshal(plain, &s) != nil || s.GetRecipient() != r.Recipient():
+		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s was given for another server", r.Name)
+	default:
+		r.Secret = remote.Secret{
+			AccessKeyID: s.GetAccessKeyId(), SecretAccessKey: s.GetSecretAccessKey(), SessionToken: s.GetSessionToken(),
+			Password: s.GetPassword(), Token: s.GetToken(), PrivateKey: s.GetPrivateKey(),
+		}
+	}
+	return r
+}
+
+// encodeRemote keeps the fields of later versions in m, and a secret that could not be opened.
+func (w *Store) encodeRemote(m *recordpb.Remote, r *remote.Remote) ([]byte, error) {
+	m.WriteId, m.Root, m.Account, m.ReadOnly = newWriteID(), r.Root, encodeAccount(r.Account()), r.ReadOnly
+	m.User, m.HostKey, m.Authorities = r.User, r.HostKey, r.Authorities
+	m.Created, m.Updated = Timestamp(r.Created), Timestamp(r.Updated)
+	switch s := r.Secret; {
+	case r.SecretErr != nil:
+	case s == remote.Secret{}:
+		m.Sealed = nil
+	default:
+		plain, err := proto.Marshal(&recordpb.RemoteSecret{
+			Recipient: r.Recipient(), AccessKeyId: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken,
+			Password: s.Password, Token: s.Token, PrivateKey: s.PrivateKey,
+		})
+		if err != nil {
+			return nil, err
+		}
+		if m.Sealed, err = w.Sealer.Seal(RemotePrefix+r.Name, plain); err != nil {
+			return nil, err
+		}
+	}
+	return proto.Marshal(m)
+}
+
+// encodeAccount returns nil for the zero account.
+func encodeAccount(a remote.Account) *recordpb.Account {
+	if a.IsZero() {
+		return nil
+	}
+	return &recordpb.Account{
+		Remote: a.Remote, Endpoint: a.S3.Endpoint, Region: a.S3.Region, Addressing: a.S3.Addressing,
+		Profile: a.S3.Profile, Unsigned: a.S3.Unsigned, RequesterPays: a.S3.RequesterPays,
+	}
+}
+
+func decodeAccount(m *recordpb.Account) remote.Account {
+	return remote.Account{Remote: m.GetRemote(), S3: remote.S3{
+		Endpoint: m.GetEndpoint(), Region: m.GetRegion(), Addressing: m.GetAddressing(),
+		Profile: m.GetProfile(), Unsigned: m.GetUnsigned(), RequesterPays: m.GetRequesterPays(),
+	}}
+}
+
+// hasAccount reports whether a spec has an account. Older versions would use their own server and
+// credentials instead.
+func hasAccount(m *recordpb.Spec) bool {
+	return m.GetSourceAccount() != nil || m.GetDestinationAccount() != nil
+}

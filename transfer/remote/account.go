@@ -1,0 +1,89 @@
+package remote
+
+import (
+	"fmt"
+	"strings"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Account selects the server and the credentials for one end of a transfer. It holds no secret. The
+// zero value selects the settings of the service or the command.
+type Account struct {
+	// Remote is the name of the remote that has the credentials, "" for none.
+	Remote string
+	// S3 is for s3:// URLs. With a remote it is a copy of the remote's settings at the time when
+	// the transfer was created.
+	S3 S3
+}
+
+// S3 has the settings for an S3 server that differ from those of the service or the command.
+type S3 struct {
+	// Endpoint is the URL of the server. Addressing is "path", "virtual" or "".
+	Endpoint, Region, Addressing string
+	// Profile names a profile in the AWS files of the command.
+	Profile string
+	// Unsigned sends requests without credentials.
+	Unsigned bool
+	// RequesterPays accepts the charges of a Requester Pays bucket.
+	RequesterPays bool
+}
+
+// IsZero reports whether the account selects nothing.
+func (a Account) IsZero() bool { return a == Account{} }
+
+// Identity returns a text that differs between accounts at which one URL may name different
+// content. It is "" for the default server and credentials.
+func (a Account) Identity() string {
+	if a.Remote+a.S3.Endpoint+a.S3.Profile == "" {
+		return ""
+	}
+	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
+}
+
+// Normalize checks the account of a canonical URL and returns its canonical form. Field is named in
+// errors.
+func (a Account) Normalize(url, field string) (Account, *errcode.Error) {
+	if a.Remote != "" {
+		if e := CheckName(a.Remote); e != nil {
+			e.Field = field + ".remote"
+			return a, e
+		}
+	}
+	var e *errcode.Error
+	a.S3, e = a.S3.normalize(url, field+".s3")
+	return a, e
+}
+
+// maxSetting is the length limit of a region or a profile name in bytes.
+const maxSetting = 64
+
+func (s S3) normalize(url, field string) (S3, *errcode.Error) {
+	if s.Addressing == "auto" {
+		s.Addressing = ""
+	}
+	switch {
+	case s == S3{}:
+		return s, nil
+	case !locator.SchemeOf(url).HasBuckets():
+		return s, errcode.Invalid(errcode.Field, field, "S3 settings apply to s3:// URLs only")
+	case len(s.Region) > maxSetting || !chars.Only(s.Region, "-_"):
+		return s, errcode.Invalid(errcode.Field, field+".region", "a region has at most %d letters, digits, hyphens and underscores", maxSetting)
+	case s.Addressing != "" && s.Addressing != "path" && s.Addressing != "virtual":
+		return s, errcode.Invalid(errcode.Enum, field+".addressing", "the addressing style is auto, path or virtual")
+	case len(s.Profile) > 4*maxSetting || strings.ContainsFunc(s.Profile, chars.Unprintable):
+		return s, errcode.Invalid(errcode.Field, field+".profile", "a profile name has at most %d bytes and no control characters", 4*maxSetting)
+	case s.Unsigned && s.RequesterPays:
+		return s, errcode.Invalid(errcode.Field, field+".requesterPays", "a Requester Pays bucket accepts signed requests only")
+	case s.Endpoint == "":
+		return s, nil
+	}
+	endpoint, e := locator.NormalizeURL(s.Endpoint, field+".endpoint")
+	if e == nil && (strings.ContainsAny(endpoint, "?%") || hasDotSegment(endpoint)) {
+		e = errcode.Invalid(errcode.URLInvalid, field+".endpoint", "an endpoint has only a scheme, a host, a port and a plain path")
+	}
+	s.Endpoint = strings.TrimRight(endpoint, "/")
+	return s, e
+}

@@ -1,0 +1,259 @@
+package remote
+
+import (
+	"encoding/base64"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Remote is a named folder together with the credentials and settings that reach it.
+type Remote struct {
+	Name string
+	// Root is the canonical URL of the folder, with a slash at its end. With "s3://" alone, paths
+	// begin with the bucket.
+	Root     string
+	S3       S3
+	ReadOnly bool
+	// User, HostKey and Authorities are as in the login and the [Network] of a transfer.
+	User, HostKey, Authorities string
+	Secret                     Secret
+	// SecretErr is why the stored secret cannot be read, nil if it can.
+	SecretErr        *errcode.Error
+	Created, Updated time.Time
+}
+
+// Secret has one kind of credentials. It prints as a placeholder.
+type Secret struct {
+	AccessKeyID, SecretAccessKey, SessionToken string
+	Password, Token, PrivateKey                string
+}
+
+// String hides the secret from fmt.
+func (Secret) String() string { return "[secret]" }
+
+// GoString hides the secret from %#v.
+func (s Secret) GoString() string { return s.String() }
+
+// LogValue hides the secret from slog.
+func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
+
+// The kinds of secrets.
+const (
+	KindAccessKey  = "access key"
+	KindPassword   = "password"
+	KindToken      = "token"
+	KindPrivateKey = "private key"
+)
+
+// Kind returns the kind of the secret, "" if it is empty. Several kinds are separated by commas.
+func (s Secret) Kind() string {
+	var kinds []string
+	for _, kind := range [][2]string{
+		{KindAccessKey, s.AccessKeyID + s.SecretAccessKey + s.SessionToken}, {KindPassword, s.Password}, {KindToken, s.Token}, {KindPrivateKey, s.PrivateKey},
+	} {
+		if kind[1] != "" {
+			kinds = append(kinds, kind[0])
+		}
+	}
+	return strings.Join(kinds, ", ")
+}
+
+// Length limits in bytes.
+const (
+	maxName   = 64
+	maxSecret = 16 << 10
+)
+
+// CheckName returns an error unless name can be the name of a remote.
+func CheckName(name string) *errcode.Error {
+	if name == "" || len(name) > maxName || !chars.Only(name, "_-") || !chars.Only(name[:1], "") {
+		return errcode.Invalid(errcode.RemoteInvalid, "name", "the name of a remote is 1 to %d letters, digits, hyphens and underscores, the first a letter or a digit", maxName)
+	}
+	return nil
+}
+
+// Cut splits NAME:PATH. It reports false for a URL, and if NAME cannot be the name of a remote.
+func Cut(place string) (name, path string, ok bool) {
+	name, path, ok = strings.Cut(place, ":")
+	return name, path, ok && !strings.HasPrefix(path, "//") && CheckName(name) == nil
+}
+
+// NotFound returns the error for a name that no remote has.
+func NotFound(name string) *errcode.Error {
+	return &errcode.Error{Code: errcode.RemoteNotFound, Op: "find remote", Subject: name, Message: "there is no remote named " + name}
+}
+
+// Normalize checks a remote and returns its canonical form. Errors never repeat a secret.
+func (r Remote) Normalize() (Remote, *errcode.Error) {
+	e := CheckName(r.Name)
+	if e == nil {
+		r.Root, e = normalizeRoot(r.Root)
+	}
+	if e == nil {
+		r.S3, e = r.S3.normalize(r.Root, "s3")
+	}
+	if e == nil {
+		e = r.checkLogin()
+	}
+	return r, e
+}
+
+func normalizeRoot(root string) (string, *errcode.Error) {
+	if name, ok := locator.ObjectName(root); ok && name == "" {
+		return locator.ObjectURL(""), nil
+	}
+	folder, e := locator.ParseFolder(root, "url")
+	switch {
+	case e != nil:
+		return "", e
+	case folder.Scheme.TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
+		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
+	case hasDotSegment(folder.String()):
+		return "", errcode.Invalid(errcode.PathEscape, "url", `the URL of a remote must not contain ".."`)
+	}
+	return folder.String(), nil
+}
+
+// checkLogin refuses credentials that do not fit the kind of server.
+func (r *Remote) checkLogin() *errcode.Error {
+	s, kinds, needs := r.Secret, []string{KindPassword, KindToken}, "a password or a token"
+	scheme := locator.SchemeOf(r.Root)
+	switch {
+	case scheme.HasBuckets():
+		kinds, needs = []string{KindAccessKey}, "an access key"
+	case scheme.IsLocal():
+		kinds, needs = nil, "no secret"
+	case scheme.SSH:
+		kinds, needs = []string{KindPassword, KindPrivateKey}, "a password or a private key"
+	case !scheme.OverHTTP():
+		kinds, needs = []string{KindPassword}, "a password"
+	}
+	line := r.User + s.AccessKeyID + s.SecretAccessKey + s.SessionToken + s.Password + s.Token
+	field, problem := "secret", ""
+	switch kind := s.Kind(); {
+	case kind != "" && !slices.Contains(kinds, kind):
+		problem = "this kind of place takes " + needs
+	case len(line)+len(s.PrivateKey) > maxSecret || strings.ContainsFunc(line, chars.Unprintable):
+		problem = "the user name or the secret is too long or contains a control character"
+	case kind == KindAccessKey && (s.AccessKeyID == "" || s.SecretAccessKey == ""):
+		problem = "an access key needs its ID and its secret"
+	case kind == KindAccessKey && (r.S3.Profile != "" || r.S3.Unsigned):
+		problem = "a remote with an access key has no profile, and signs its requests"
+	case kind == KindPassword && r.User == "":
+		field, problem = "user", "a password needs a user name"
+	case r.User != "" && (scheme.IsStore() || kind == KindToken || strings.Contains(r.User, ":")):
+		field, problem = "user", "a user name has no colon, and does not apply to S3, local folders and tokens"
+	case r.HostKey != "" && !scheme.SSH:
+		field, problem = "hostKey", "a host key applies to sftp:// URLs only"
+	case r.Authorities != "" && (scheme.SSH || scheme.IsStore() && r.S3.Endpoint == ""):
+		field, problem = "caCertificates", "CA certificates apply to servers with TLS only; S3 needs an endpoint for them"
+	default:
+		return nil
+	}
+	return errcode.Invalid(errcode.RemoteInvalid, field, "%s", problem)
+}
+
+// Account returns the account of a new transfer that uses the remote.
+func (r *Remote) Account() Account { return Account{Remote: r.Name, S3: r.S3} }
+
+// Recipient identifies the server that gets the secret, and how that server is verified.
+func (r *Remote) Recipient() string {
+	if locator.SchemeOf(r.Root).HasBuckets() {
+		return r.S3.Endpoint + "\n" + r.Authorities
+	}
+	return locator.OriginOf(r.Root) + "\n" + r.HostKey + "\n" + r.Authorities
+}
+
+// Join returns the URL of a path below a root. The path is literal, not percent-encoded.
+func Join(root, path string) (string, *errcode.Error) {
+	if strings.HasPrefix(path, "/") && strings.HasSuffix(root, "/~/") {
+		// To scp and rclone it is an absolute path.
+		return "", errcode.Invalid(errcode.RemoteOutside, "", "the root of the remote is the home folder, so a path must not begin with a slash")
+	}
+	if path = strings.TrimLeft(path, "/"); hasDotSegment(path) {
+		return "", errcode.Invalid(errcode.RemoteOutside, "", `a path in a remote must not contain ".."`)
+	}
+	return locator.BelowURL(root, path), nil
+}
+
+// hasDotSegment reports whether a path has the segment "..", or might for a server that decodes
+// escapes, takes backslashes for slashes or ignores path parameters.
+func hasDotSegment(path string) bool {
+	for {
+		for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
+			if segment == ".." || strings.HasPrefix(segment, "..;") {
+				return true
+			}
+		}
+		decoded := locator.DecodeEscapes(path)
+		if decoded == path {
+			return false
+		}
+		path = decoded
+	}
+}
+
+// Contains reports whether a canonical URL names the root or something below it.
+func (r *Remote) Contains(url string) bool {
+	if url+"/" == r.Root {
+		return true
+	}
+	path, below := strings.CutPrefix(url, r.Root)
+	return below && !hasDotSegment(path)
+}
+
+// Allow returns an error unless the remote, as it is now, may be used for a canonical URL of a
+// transfer with an account.
+func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
+	e := &errcode.Error{Op: "use remote", Subject: r.Name}
+	switch {
+	case r.SecretErr != nil:
+		e.Code, e.Message = errcode.RemoteSecret, r.SecretErr.Message
+	case a.S3.Endpoint != r.S3.Endpoint || a.S3.Profile != r.S3.Profile:
+		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" has another endpoint or profile than when the transfer was created"
+	case !r.Contains(url):
+		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+locator.ShownLocation(r.Root)+", the root of remote "+r.Name
+	case write && r.ReadOnly:
+		e.Code, e.Message = errcode.RemoteReadOnly, "remote "+r.Name+" is read-only"
+	default:
+		return nil
+	}
+	return e
+}
+
+// HasLogin reports whether the remote has a user name or a secret.
+func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
+
+// Apply returns the headers and the network settings of a request with those of the remote, which
+// take precedence.
+func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
+	if r.HostKey != "" {
+		n.HostKey = r.HostKey
+	}
+	if r.Authorities != "" {
+		n.Authorities = r.Authorities
+	}
+	if r.Secret.PrivateKey != "" {
+		n.Certificate, n.Key = "", r.Secret.PrivateKey
+	}
+	login := Header{Name: "Authorization"}
+	switch {
+	case r.Secret.Token != "":
+		login.Value = "Bearer " + r.Secret.Token
+	case r.User != "":
+		login.Value = "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Secret.Password))
+	default:
+		return headers, n
+	}
+	// A Host header could lead the login to another site at the same address.
+	others := slices.DeleteFunc(slices.Clone(headers), func(h Header) bool {
+		return strings.EqualFold(h.Name, login.Name) || strings.EqualFold(h.Name, "Host")
+	})
+	return append(others, login), n
+}
