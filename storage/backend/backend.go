@@ -40,9 +40,15 @@ type Info struct {
 	// folder ends in a slash. Stat leaves Path empty.
 	Path string
 	Dir  bool
+	// Link marks a symbolic link, which listings never follow. Target is its text, if known.
+	Link   bool
+	Target string
+	// Special marks a device, a pipe or a socket.
+	Special bool
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// ModTime is zero if the server reports none. Precision is its granularity.
+	// ModTime is zero if the server reports none. Precision is its granularity. A time without a
+	// zone, as in FTP's LIST and in index pages, is read as UTC.
 	ModTime   time.Time
 	Precision time.Duration
 	// ETag changes whenever the content changes; "" if the server reports none.
@@ -95,12 +101,23 @@ type ListOptions struct {
 	Recursive bool
 	// After leaves out all paths up to and including this path.
 	After string
+	// Skip, if not nil, leaves out the entries for which it returns true. A folder that is left out
+	// is not read.
+	Skip func(path string) bool
+	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
+	SortFirst bool
 }
 
 // Lister is a Backend that lists folders.
 type Lister interface {
-	// List yields entries in the byte order of their paths. A listing that may be incomplete ends
-	// with an error.
+	// List yields entries in the byte order of their paths, without godwit's temporary files. The
+	// URL of dir may end in a slash. A listing is complete only if it yields no error.
+	//
+	// An error with an empty Info.Path ends the listing: source.not_found if there is no such
+	// folder, or list.not_folder if the backend can tell that dir is a file. An error with a path
+	// concerns that entry alone, and the listing continues: the entry is a folder that cannot be
+	// read, or its name is unsafe. All other paths are relative and have no empty, "." or ".."
+	// element and no zero byte. They may contain control characters and invalid UTF-8.
 	List(ctx context.Context, dir Location, opts ListOptions) iter.Seq2[Info, error]
 }
 

@@ -146,6 +146,11 @@ const (
 	SizeShort     Code = "size.short"
 	TooManyParts  Code = "size.too_many_parts"
 
+	ListFailed   Code = "list.failed"
+	ListName     Code = "list.name"
+	ListUnsorted Code = "list.unsorted"
+	NotFolder    Code = "list.not_folder"
+
 	StoreDenied      Code = "store.denied"
 	StoreFull        Code = "store.full"
 	StoreUnavailable Code = "store.unavailable"

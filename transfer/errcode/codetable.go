@@ -140,6 +140,11 @@ var codeTable = [...]Info{
 	{SizeShort, Transient, "DISCONNECTED", exitFailed, 502, "Wait, or check the declared size and the source: it sends less."},
 	{TooManyParts, Refused, "BAD_REQUEST", exitUsage, 400, "Choose a larger part size, or leave it out."},
 
+	{ListFailed, Permanent, "UNKNOWN", exitFailed, 502, "Do not rely on this listing: entries may be missing."},
+	{ListName, Permanent, "UNKNOWN", exitFailed, 502, "Rename the entry on the server: its name is not a safe relative path."},
+	{ListUnsorted, Permanent, "UNKNOWN", exitFailed, 502, "List again with --sort-first: the server does not return its keys in order."},
+	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Name a folder, or name the file without a final slash."},
+
 	{StoreDenied, Permanent, "FORBIDDEN", exitDenied, 502, "Check the permissions of the file or folder and the store's credentials, then retry."},
 	{StoreFull, Transient, "UNKNOWN", exitFailed, 507, "Make room at the destination."},
 	{StoreUnavailable, Transient, "SERVER_UNREACHABLE", exitFailed, 503, "Wait, or check the store: it does not answer."},

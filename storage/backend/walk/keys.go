@@ -1,0 +1,116 @@
+package walk
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// lookahead is how many keys must arrive in order before the first one is yielded.
+const lookahead = 1000
+
+// Keys yields the entries of a place whose server lists all paths itself, usually in byte order.
+// The server may leave out the paths up to after. The path of a folder ends in a slash.
+type Keys func(ctx context.Context, after string) iter.Seq2[backend.Info, error]
+
+// errUnsorted says that keys are out of order while none has been yielded.
+var errUnsorted = errors.New("the keys are not sorted")
+
+// List implements [backend.Lister] for keys. If the first keys are out of order, all are sorted
+// first. Disorder that shows later is the error list.unsorted.
+func (k Keys) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) {
+		stopped := false
+		emit := func(entry backend.Info) bool {
+			path := entry.Path
+			if entry.Dir {
+				path = strings.TrimSuffix(path, "/")
+			}
+			switch {
+			case entry.Path <= opts.After || entry.Dir && opts.Recursive || hidden(entry, opts) || inSkipped(path, opts):
+			case !safePath(path):
+				stopped = !yield(entry, unsafeName())
+			default:
+				stopped = !yield(entry, nil)
+			}
+			return !stopped
+		}
+		err := errUnsorted
+		if !opts.SortFirst {
+			err = k.stream(ctx, opts.After, emit)
+		}
+		if errors.Is(err, errUnsorted) {
+			err = k.sort(ctx, emit)
+		}
+		if err != nil && !stopped {
+			yield(backend.Info{}, err)
+		}
+	}
+}
+
+// inSkipped reports whether a path lies in a folder that is left out.
+func inSkipped(path string, opts backend.ListOptions) bool {
+	for i := 0; opts.Skip != nil && i < len(path); i++ {
+		if path[i] == '/' && opts.Skip(path[:i+1]) {
+			return true
+		}
+	}
+	return false
+}
+
+// stream passes on the keys as they arrive, and checks their order.
+func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) bool) error {
+	var first []backend.Info
+	flush := func() bool {
+		for _, entry := range first {
+			if !emit(entry) {
+				return false
+			}
+		}
+		first = nil
+		return true
+	}
+	last, count := "", 0
+	for entry, err := range k(ctx, after) {
+		switch {
+		case err != nil:
+			return err
+		case entry.Path == last:
+			continue
+		case entry.Path < last && count < lookahead:
+			return errUnsorted
+		case entry.Path < last:
+			return errcode.Errorf(errcode.ListUnsorted, "the server lists %q after %q", entry.Path, last)
+		}
+		last, count, first = entry.Path, count+1, append(first, entry)
+		if count >= lookahead && !flush() {
+			return nil
+		}
+	}
+	flush()
+	return nil
+}
+
+// sort reads all keys, because a server that does not sort cannot be trusted to skip any.
+func (k Keys) sort(ctx context.Context, emit func(backend.Info) bool) error {
+	all := &sorter{limit: sortMemory}
+	defer all.close()
+	for entry, err := range k(ctx, "") {
+		if err == nil {
+			err = all.add(item{Info: entry})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for entry, err := range all.sorted() {
+		if err != nil || !emit(entry.Info) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package walk
+
+import (
+	"path"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+const unknownSize = content.UnknownSize
+
+// safeName reports whether a name stays inside its folder.
+func safeName(name string) bool {
+	return name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00")
+}
+
+// safePath reports whether all elements of a path are safe names.
+func safePath(path string) bool {
+	for name := range strings.SplitSeq(path, "/") {
+		if !safeName(name) {
+			return false
+		}
+	}
+	return true
+}
+
+func unsafeName() error {
+	return errcode.Errorf(errcode.ListName, `the name is not listed because it has a misplaced slash, a zero byte, or "." or ".." as an element`)
+}
+
+// hidden reports whether an entry is left out of a listing.
+func hidden(entry backend.Info, opts backend.ListOptions) bool {
+	return !entry.Dir && temporary(path.Base(entry.Path)) || opts.Skip != nil && opts.Skip(entry.Path)
+}
+
+// temporary reports whether a name is that of a file that godwit writes beside a destination, or to
+// test a folder.
+func temporary(name string) bool {
+	if !strings.HasPrefix(name, ".") {
+		return false
+	}
+	switch path.Ext(name) {
+	case ".godwit-part", ".godwit-journal", ".godwit-old":
+		return true
+	}
+	return strings.HasPrefix(name, ".godwit-probe-") || strings.HasPrefix(name, ".godwit-hello-")
+}

@@ -1,0 +1,188 @@
+package walk
+
+import (
+	"bufio"
+	"container/heap"
+	"encoding/gob"
+	"io"
+	"iter"
+	"os"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// sortMemory is how many bytes of entries one listing keeps in memory. Each open folder may
+	// keep minSortMemory in any case.
+	sortMemory    = 8 << 20
+	minSortMemory = 256 << 10
+	// itemOverhead is the memory of an item without its strings.
+	itemOverhead = 160
+	// maxSpill bounds the temporary file of a sorter, in case a server never ends its listing.
+	maxSpill = 4 << 30
+)
+
+// item is an entry that waits to be listed. Its fields are exported for gob.
+type item struct {
+	backend.Info
+	Unsafe bool
+}
+
+func byPath(a, b item) int { return strings.Compare(a.Path, b.Path) }
+
+// sorter sorts items by path. What exceeds its limit goes to a temporary file in sorted runs.
+type sorter struct {
+	// limit and held are bytes of memory.
+	limit, held int
+	items       []item
+	file        *os.File
+	// end is the size of file.
+	end  int64
+	runs []span
+}
+
+// span is the place of a run in the temporary file.
+type span struct {
+	offset, size int64
+	count        int
+}
+
+func (s *sorter) add(entry item) error {
+	s.items = append(s.items, entry)
+	if s.held += itemOverhead + len(entry.Path) + len(entry.ETag) + len(entry.Target); s.held > s.limit {
+		return s.spill()
+	}
+	return nil
+}
+
+// spill writes the items in memory as a run.
+func (s *sorter) spill() error {
+	if s.end > maxSpill {
+		return errcode.Errorf(errcode.ListFailed, "the folder has too many entries: sorting them needs more than %d GiB", maxSpill>>30)
+	}
+	if s.file == nil {
+		file, err := os.CreateTemp("", "godwit-sort-")
+		if err != nil {
+			return spillError(err)
+		}
+		s.file = file
+		_ = os.Remove(file.Name()) // so that a crash leaves nothing behind
+	}
+	slices.SortStableFunc(s.items, byPath)
+	out := bufio.NewWriter(s.file)
+	encoder := gob.NewEncoder(out)
+	for i := range s.items {
+		if err := encoder.Encode(&s.items[i]); err != nil {
+			return spillError(err)
+		}
+	}
+	if err := out.Flush(); err != nil {
+		return spillError(err)
+	}
+	end, err := s.file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return spillError(err)
+	}
+	s.runs = append(s.runs, span{s.end, end - s.end, len(s.items)})
+	s.end, s.items, s.held = end, s.items[:0], 0
+	return nil
+}
+
+func spillError(err error) error {
+	e := errcode.Errorf(errcode.ListFailed, "a large folder cannot be sorted in a temporary file (%v); set TMPDIR to a folder with free space", err)
+	e.Err = err
+	return e
+}
+
+func (s *sorter) close() {
+	if s.file != nil {
+		_ = s.file.Close()
+	}
+}
+
+// sorted yields the items in order, each path once.
+func (s *sorter) sorted() iter.Seq2[item, error] {
+	return func(yield func(item, error) bool) {
+		if s.file != nil {
+			if err := s.merge(yield); err != nil {
+				yield(item{}, err)
+			}
+			return
+		}
+		slices.SortStableFunc(s.items, byPath)
+		for i, entry := range s.items {
+			if (i == 0 || entry.Path != s.items[i-1].Path) && !yield(entry, nil) {
+				return
+			}
+		}
+	}
+}
+
+// merge yields the items of all runs.
+func (s *sorter) merge(yield func(item, error) bool) error {
+	if err := s.spill(); err != nil {
+		return err
+	}
+	s.items = nil
+	var readers runReaders
+	for _, run := range s.runs {
+		r := &runReader{decoder: gob.NewDecoder(io.NewSectionReader(s.file, run.offset, run.size)), left: run.count}
+		if more, err := r.next(); err != nil {
+			return err
+		} else if more {
+			heap.Push(&readers, r)
+		}
+	}
+	for last := ""; len(readers) > 0; {
+		r := readers[0]
+		if r.head.Path != last && !yield(r.head, nil) {
+			return nil
+		}
+		last = r.head.Path
+		switch more, err := r.next(); {
+		case err != nil:
+			return err
+		case more:
+			heap.Fix(&readers, 0)
+		default:
+			heap.Pop(&readers)
+		}
+	}
+	return nil
+}
+
+// runReader reads one run.
+type runReader struct {
+	decoder *gob.Decoder
+	left    int
+	head    item
+}
+
+// next reads the next item into head, and reports whether there was one.
+func (r *runReader) next() (bool, error) {
+	if r.left == 0 {
+		return false, nil
+	}
+	r.left, r.head = r.left-1, item{}
+	if err := r.decoder.Decode(&r.head); err != nil {
+		return false, spillError(err)
+	}
+	return true, nil
+}
+
+// runReaders is a heap of runs by their next path.
+type runReaders []*runReader
+
+func (h runReaders) Len() int           { return len(h) }
+func (h runReaders) Less(i, j int) bool { return h[i].head.Path < h[j].head.Path }
+func (h runReaders) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *runReaders) Push(r any)        { *h = append(*h, r.(*runReader)) }
+
+func (h *runReaders) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}

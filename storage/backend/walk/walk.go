@@ -1,0 +1,222 @@
+// Package walk turns what servers report into listings as [backend.Lister] promises them: in byte
+// order, in bounded memory, and without unsafe names.
+//
+// [Tree] is for places that have folders, [Keys] for those that have a flat list of keys.
+package walk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// maxDepth is how many levels of folders are read.
+	maxDepth = 512
+	// loopRepeats is how often a folder must contain itself to count as a loop. Linux follows at
+	// most 40 links in a path.
+	loopRepeats = 32
+	// attempts is how often a folder is read if the errors are transient.
+	attempts      = 3
+	retryDelay    = 200 * time.Millisecond
+	maxRetryAfter = 30 * time.Second
+)
+
+// Tree is a place whose folders are read one at a time.
+type Tree struct {
+	// ReadDir calls add for each entry of a folder, in any order, and stops at an error of add. Dir
+	// is "" for the listed folder, and otherwise a relative path that ends in a slash. The Path of
+	// an entry is its name as the server reports it, without a final slash. ReadDir returns nil only
+	// if it has certainly seen all entries. It is called again after a transient error.
+	ReadDir func(ctx context.Context, dir string, add func(backend.Info) error) error
+	// ReportsLinks is set if a link is never reported as a folder, so that there are no loops.
+	ReportsLinks bool
+}
+
+// List implements [backend.Lister] for a tree. It reads no folder that lies before opts.After.
+func (t Tree) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) {
+		w := &walker{Tree: t, opts: opts, yield: yield}
+		if err := w.visit(ctx, ""); err != nil && !w.stopped {
+			yield(backend.Info{}, err)
+		}
+	}
+}
+
+// walker is the state of one listing.
+type walker struct {
+	Tree
+	opts  backend.ListOptions
+	yield func(backend.Info, error) bool
+	// stopped is set when the caller wants no more entries.
+	stopped bool
+	// open are the folders from the listed one down to the current one.
+	open []*folder
+}
+
+// folder is a folder that has been read.
+type folder struct {
+	path    string
+	entries *sorter
+	// count and sum identify the content, whatever its order.
+	count int
+	sum   uint64
+}
+
+func (w *walker) emit(entry backend.Info, err error) {
+	w.stopped = !w.yield(entry, err)
+}
+
+// visit yields the entries of a folder. It returns the errors that end the listing.
+func (w *walker) visit(ctx context.Context, dir string) error {
+	f, err := w.enter(ctx, dir)
+	if err != nil {
+		if dir == "" || ctx.Err() != nil || !concernsFolder(err) {
+			return err
+		}
+		w.emit(backend.Info{Path: dir, Dir: true, Size: unknownSize}, err)
+		return nil
+	}
+	w.open = append(w.open, f)
+	defer func() {
+		w.open = w.open[:len(w.open)-1]
+		f.entries.close()
+	}()
+	for entry, err := range f.entries.sorted() {
+		switch {
+		case err != nil:
+			return err
+		case ctx.Err() != nil:
+			return interrupted(ctx)
+		case entry.Unsafe:
+			w.emit(entry.Info, unsafeName())
+		case entry.Dir && w.opts.Recursive:
+			if err := w.visit(ctx, entry.Path); err != nil {
+				return err
+			}
+		default:
+			w.emit(entry.Info, nil)
+		}
+		if w.stopped {
+			break
+		}
+	}
+	return nil
+}
+
+// concernsFolder reports whether other folders may be readable after an error.
+func concernsFolder(err error) bool {
+	e, ok := errors.AsType[*errcode.Error](err)
+	return ok && !e.Code.Retryable()
+}
+
+// enter reads a folder, unless it is too deep or part of a loop.
+func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
+	if len(w.open) > maxDepth {
+		return nil, errcode.Errorf(errcode.ListFailed, "the folder is more than %d levels deep", maxDepth)
+	}
+	f, err := w.read(ctx, dir, w.wanted)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.checkLoop(ctx, f); err != nil {
+		f.entries.close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// checkLoop returns an error for a link to a folder above that the server reports as a folder. Such
+// a folder has the entries of the folder above, however often the path between both is repeated.
+func (w *walker) checkLoop(ctx context.Context, f *folder) error {
+	same := func(other *folder) bool { return other.count == f.count && other.sum == f.sum }
+	// A loop through folders of one entry yields nothing, and ends at maxDepth.
+	if w.ReportsLinks || f.count < 2 {
+		return nil
+	}
+	for _, above := range slices.Backward(w.open) {
+		if !same(above) {
+			continue
+		}
+		step := strings.TrimPrefix(f.path, above.path)
+		deep, err := w.read(ctx, above.path+strings.Repeat(step, loopRepeats), func(item) bool { return false })
+		switch {
+		case err != nil && (ctx.Err() != nil || !concernsFolder(err)):
+			return err
+		case err == nil && same(deep):
+			return errcode.Errorf(errcode.ListFailed, "the folder contains itself: it is probably a link to a folder above")
+		}
+		break
+	}
+	return nil
+}
+
+// wanted reports whether an entry, or something below it, belongs to the listing.
+func (w *walker) wanted(entry item) bool {
+	leadsToAfter := w.opts.Recursive && entry.Dir && !entry.Unsafe && strings.HasPrefix(w.opts.After, entry.Path)
+	return (entry.Path > w.opts.After || leadsToAfter) && !hidden(entry.Info, w.opts)
+}
+
+// read reads a folder, again after transient errors, and keeps the entries that keep selects.
+func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	for attempt := 1; ; attempt++ {
+		f, err := w.readOnce(ctx, dir, keep)
+		e, _ := errors.AsType[*errcode.Error](err)
+		if e == nil || !e.Code.Retryable() || attempt == attempts {
+			return f, err
+		}
+		select {
+		case <-time.After(max(retryDelay*time.Duration(attempt-1), min(e.RetryAfter, maxRetryAfter))):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
+}
+
+func (w *walker) readOnce(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
+	room := sortMemory
+	for _, above := range w.open {
+		room -= above.entries.held
+	}
+	f := &folder{path: dir, entries: &sorter{limit: max(room, minSortMemory)}}
+	var text []byte
+	err := w.ReadDir(ctx, dir, func(info backend.Info) error {
+		if info.Path == "" {
+			return errcode.Errorf(errcode.ListFailed, "the server reports an entry without a name")
+		}
+		text = fmt.Appendf(text[:0], "%s/%t/%d/%d", info.Path, info.Dir, info.Size, info.ModTime.Unix())
+		f.count, f.sum = f.count+1, f.sum+xxhash.Sum64(text)
+		entry := item{Info: info, Unsafe: !safeName(info.Path)}
+		if entry.Path = dir + info.Path; info.Dir {
+			entry.Path, entry.Size = entry.Path+"/", unknownSize
+		}
+		if !keep(entry) {
+			return nil
+		}
+		return f.entries.add(entry)
+	})
+	if err != nil {
+		f.entries.close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// interrupted returns the error for a listing whose context has ended.
+func interrupted(ctx context.Context) error {
+	return &errcode.Error{Code: errcode.ListFailed, Message: "the listing was interrupted", Err: ctx.Err()}
+}
+
+// Fail returns a listing that consists of an error.
+func Fail(err error) iter.Seq2[backend.Info, error] {
+	return func(yield func(backend.Info, error) bool) { yield(backend.Info{}, err) }
+}
