@@ -148,7 +148,7 @@ func (s *System) askSource(ctx context.Context, spec *request.Spec, url string, 
 	head := req
 	head.Method = http.MethodHead
 	c, err := s.describeSource(ctx, spec, head)
-	if locator.InStore(url) || locator.OnFileServer(url) || err == nil && tellsSize(c.Source) && suffices(c.Source) {
+	if !locator.SchemeOf(url).OverHTTP() || err == nil && tellsSize(c.Source) && suffices(c.Source) {
 		return c, err
 	}
 	firstByte := req
@@ -177,7 +177,7 @@ func (s *System) describeSource(ctx context.Context, spec *request.Spec, req bac
 	source := &current.Source{Version: current.Version{
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
-	if locator.InStore(req.URL) {
+	if locator.SchemeOf(req.URL).IsStore() {
 		info, err := s.cfg.stores().For(ctx).Of(spec, req.URL).Stat(ctx, places.Name(req.URL))
 		if err != nil {
 			return Comparison{}, record.StoreError(err)

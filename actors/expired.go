@@ -11,6 +11,7 @@ import (
 	"godwit/actors/registry"
 	"godwit/panics"
 	"godwit/transfer"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -53,7 +54,7 @@ func (s *System) isCompared(ctx context.Context, id string) bool {
 		return false
 	}
 	t := &snap.State
-	toFile := t.Spec.Direction == request.Download && places.Scheme(t.Spec.Destination) == "file"
+	toFile := t.Spec.Direction == request.Download && locator.SchemeOf(t.Spec.Destination).IsLocal()
 	if !toFile || t.Phase != transfer.PhaseCompleted || t.Spec.IfExists != request.IfExistsOverwrite {
 		return false
 	}

@@ -50,7 +50,7 @@ func (s *System) findResult(ctx context.Context, t *transfer.State, there storag
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false
 	}
-	if !locator.InStore(t.Spec.Source) {
+	if !locator.SchemeOf(t.Spec.Source).IsStore() {
 		// Servers are not asked: whoever wants to know calls FindResult.
 		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
 		return true

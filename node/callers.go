@@ -18,6 +18,7 @@ import (
 	"godwit/storage/s3"
 	"godwit/storage/s3/aws"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // ownSettings returns the settings and the secrets of the command in this process.
@@ -120,7 +121,9 @@ func (t toEarlierVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err = errors.Join(err, r.Body.Close()); err != nil {
 		return nil, err
 	}
-	if bytes.Contains(body, []byte("s3://")) || bytes.Contains(body, []byte("sftp://")) {
+	if slices.ContainsFunc(locator.Schemes(), func(s locator.Scheme) bool {
+		return s.UsesOwnIdentity() && bytes.Contains(body, []byte(s.Name+"://"))
+	}) {
 		refusal := &recorder{header: http.Header{}}
 		gate.Refuse(refusal, r, errcode.State.Info().HTTP, errcode.Errorf(errcode.State, "%s", callers.OtherVersion))
 		return refusal.response(r), nil

@@ -1,10 +1,10 @@
 package transfer
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -58,23 +58,9 @@ func (s *State) fallback(kind FallbackKind) *Fallback {
 	return &s.Fallbacks[i]
 }
 
-// Automatic limits for servers where connections are expensive: a login to SSH takes long, and FTP
-// servers allow few connections per client and lose data in flight when a range ends early.
-const (
-	sftpConnections = 8
-	ftpConnections  = 3
-)
-
 // MaxConnections returns the limit for connections to the source in use, 0 for automatic.
 func (s *State) MaxConnections() int {
-	most := s.Spec.Connections
-	switch from := s.SourceURL(); {
-	case most > 0:
-	case strings.HasPrefix(from, "sftp:"):
-		most = sftpConnections
-	case locator.OnFileServer(from):
-		most = ftpConnections
-	}
+	most := cmp.Or(s.Spec.Connections, locator.SchemeOf(s.SourceURL()).Connections)
 	if f := s.fallback(FallbackConnections); f != nil && f.Connections > 0 && (most == 0 || f.Connections < most) {
 		most = f.Connections
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestConnectionsToFileServers(t *testing.T) {
-	for from, want := range map[string]int{"https://h/a": 0, "sftp://h/a": sftpConnections, "ftps://h/a": ftpConnections} {
+	for from, want := range map[string]int{"https://h/a": 0, "sftp://h/a": 8, "ftps://h/a": 3} {
 		s := State{Spec: request.Spec{Source: from}}
 		if got := s.MaxConnections(); got != want {
 			t.Errorf("%s: %d", from, got)

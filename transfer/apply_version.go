@@ -12,7 +12,7 @@ func (m *machine) provesVersion(ev Opened) bool {
 	switch {
 	case ev.Offset > 0:
 		return true
-	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && locator.OnFileServer(m.SourceURL()):
+	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && locator.SchemeOf(m.SourceURL()).ReadsUnchecked():
 		return false
 	}
 	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
@@ -22,7 +22,7 @@ func (m *machine) provesVersion(ev Opened) bool {
 // in place while several connections read it, and the connection that checks the end of the file
 // need not be the last to finish, unless the parts were read in order.
 func (m *machine) allStored(inOrder bool) {
-	if !inOrder && locator.OnFileServer(m.SourceURL()) && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
+	if !inOrder && locator.SchemeOf(m.SourceURL()).ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
 		m.do(CheckSource{})
 		return
 	}

@@ -354,7 +354,7 @@ func (t *job) fetch(ctx actor.Context) {
 		},
 		Source: t.source, Store: t.store(),
 		Connections: state.MaxConnections(),
-		MayOpenOnce: locator.OnFileServer(state.SourceURL()),
+		MayOpenOnce: locator.SchemeOf(state.SourceURL()).ReadsUnchecked(),
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"godwit/storage/backend"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -38,16 +39,17 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {
-	if scheme := Scheme(spec.Destination); s.Callers == nil || scheme != "s3" && scheme != "sftp" {
+	if s.Callers == nil || !locator.SchemeOf(spec.Destination).UsesOwnIdentity() {
 		return false
 	}
 	_, found := s.Callers.OfTransfer(spec)
 	return !found
 }
 
-// Uses reports whether a transfer reads from or writes to a URL with a scheme. Mirrors do not count.
-func Uses(spec *request.Spec, scheme string) bool {
-	return slices.ContainsFunc(urlsOf(spec), func(url string) bool { return Scheme(url) == scheme })
+// Uses reports whether a transfer reads from or writes to a place with a capability. Mirrors do not
+// count.
+func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool {
+	return slices.ContainsFunc(urlsOf(spec), locator.Where(has))
 }
 
 func urlsOf(spec *request.Spec) []string {

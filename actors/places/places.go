@@ -8,6 +8,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/locator"
 	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
@@ -39,10 +40,7 @@ func Scheme(destination string) string {
 }
 
 // Name returns the name of an object within its store.
-func Name(destination string) string {
-	_, name, _ := strings.Cut(destination, "://")
-	return name
-}
+func Name(destination string) string { return locator.NameInStore(destination) }
 
 // Host returns the host of a URL in canonical form, with its port, "" if it has none.
 func Host(source string) string {

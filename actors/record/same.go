@@ -27,7 +27,7 @@ func SameSpec(a, b *request.Spec) bool {
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
-	return locator.OnFileServer(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, locator.OnFileServer)
+	return locator.SchemeOf(s.RemoteURL()).ServesFiles() || slices.ContainsFunc(s.Mirrors, locator.Where(locator.Scheme.ServesFiles))
 }
 
 // needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"net/http" //nolint:depguard // only for constants: no request is made here
 	"slices"
-	"strings"
 
 	"godwit/transfer"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -23,7 +23,7 @@ func keyOf(s *transfer.State) []byte {
 	switch {
 	case spec.NoShare, spec.RateLimit > 0, spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
-	case !strings.HasPrefix(spec.Source, "http://") && !strings.HasPrefix(spec.Source, "https://"):
+	case !locator.SchemeOf(spec.Source).OverHTTP():
 		return nil
 	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
 		return nil

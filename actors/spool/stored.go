@@ -11,7 +11,7 @@ import (
 // CheckStored refuses a new transfer whose source does not exist. A transfer that exists already
 // may not need its source any more.
 func (s *Store) CheckStored(ctx context.Context, spec *request.Spec) error {
-	if !locator.InStore(spec.Source) {
+	if !locator.SchemeOf(spec.Source).IsStore() {
 		return nil
 	}
 	err := s.checkSpooled(spec)

@@ -5,12 +5,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path"
-	"strings"
 	"time"
 
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/transfer"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -71,7 +71,7 @@ func TagOf(g *transfer.Generation) string {
 // unless the object was replaced or changed since.
 func publishedTag(s *transfer.State, info storage.ObjectInfo) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
-	if strings.HasPrefix(s.Spec.Destination, "file:") {
+	if locator.SchemeOf(s.Spec.Destination).IsLocal() {
 		// Files can be changed in place, and some file systems keep no token.
 		untouched := !info.ModTime.After(s.Finished) || s.Spec.RemoteTime && info.ModTime.Equal(s.Gen.Validator.Modified())
 		ours = (ours || info.Token == "" && info.Size == s.Gen.Plan.Size) && untouched

@@ -169,7 +169,7 @@ func (b *builder) warnIfDigest(f field) {
 func FragmentChecksums(url string) (content.Checksums, *errcode.Error) {
 	_, fragment, _ := strings.Cut(url, "#")
 	for parameter := range strings.SplitSeq(fragment, "&") {
-		if algorithm, digits, found := strings.Cut(parameter, "="); found && IsWeb(url) && isSupported(algorithm) {
+		if algorithm, digits, found := strings.Cut(parameter, "="); found && isWeb(url) && isSupported(algorithm) {
 			sum, e := content.DecodeChecksum(algorithm, digits)
 			if e != nil {
 				return nil, errcode.Errorf(e.Code, "the fragment of the URL is not a valid checksum: %s", e.Message)

@@ -141,13 +141,13 @@ func (b *builder) findSources(fields []field) []int {
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.isPlainURL() && f.value == "" }) {
 		for i, f := range fields {
 			named := f.role == roleURL && (isSource(f.value) || isHostPath(f))
-			if named || !f.member && (f.role == roleOther || f.role == roleDest) && IsRemote(f.value) {
+			if named || !f.member && (f.role == roleOther || f.role == roleDest) && onServer(f.value) {
 				found = append(found, i)
 			}
 		}
 	}
 	for _, rule := range []func(f field) bool{
-		func(f field) bool { return f.role == roleMirror && IsRemote(f.value) },
+		func(f field) bool { return f.role == roleMirror && onServer(f.value) },
 		func(f field) bool { return f.isPlainURL() && f.value != "" },
 		func(f field) bool { return f.role == roleDest && f.value != "" && b.base != nil },
 	} {
@@ -186,7 +186,7 @@ func (b *builder) resolve(source string) string {
 	if b.base == nil || strings.Contains(source, "://") {
 		return source
 	}
-	if base := b.base.String(); locator.IsObject(base) { // keys are not percent-encoded
+	if base := b.base.String(); locator.SchemeOf(base).HasBuckets() { // keys are not percent-encoded
 		return "s3://" + b.base.Host + strings.TrimSuffix(b.base.Path, "/") + "/" + strings.TrimPrefix(source, "/")
 	}
 	reference, err := url.Parse(source)
@@ -200,7 +200,7 @@ func (b *builder) resolve(source string) string {
 // page or a license must not be tried when the source fails.
 func isMirror(f, source field) bool {
 	switch {
-	case !IsRemote(f.value):
+	case !onServer(f.value):
 		return false
 	case f.role == roleMirror, !f.member && f.label == source.label, !f.member && f.label == "":
 		return true
@@ -222,7 +222,7 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		first.Mirrors = append(first.Mirrors, f.value)
 	case (f.role == roleDigest || f.role == roleSize) && entries != nil:
 		return b.describe(entries, f)
-	case f.role != roleDigest && IsRemote(f.value) && !f.member:
+	case f.role != roleDigest && onServer(f.value) && !f.member:
 		b.warn("%s has URLs that are not used; a column of mirrors is called \"mirror\"", f)
 	case f.role == roleDest && len(entries) == 1:
 		return b.name(&entries[0], fields, f)

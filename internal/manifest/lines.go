@@ -184,7 +184,7 @@ func (p *lineParser) cells(text string) []string {
 		text = strings.TrimPrefix(text, mark)
 	}
 	// The format of sha256sum with a URL for the name, or the reverse.
-	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, IsRemote) && slices.ContainsFunc(words, LooksLikeDigest) {
+	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, onServer) && slices.ContainsFunc(words, LooksLikeDigest) {
 		return words
 	}
 	return splitCells(text, p.separator)
@@ -198,14 +198,14 @@ func (p *lineParser) fields(cells []string) []field {
 		switch {
 		case i < len(p.columns):
 			f.label, f.fieldName = p.columns[i], p.nameOf(p.columns[i])
-		case IsRemote(cell):
+		case onServer(cell):
 			f.role = roleMirror
 		case isBlobName(cell):
 			f.role = roleDest
 			p.warn("%s is used as a file name; write a checksum as ALGORITHM:HEX", f)
 		case LooksLikeDigest(cell):
 			f.role = roleDigest
-		case i == 0 && (locator.InStore(cell) || p.base != nil || !slices.ContainsFunc(cells, IsRemote)):
+		case i == 0 && (locator.SchemeOf(cell).IsStore() || p.base != nil || !slices.ContainsFunc(cells, onServer)):
 			f.role = roleURL
 		default:
 			f.role = roleDest

@@ -10,7 +10,6 @@ import (
 	"io"
 	"net/url"
 	"slices"
-	"strings"
 
 	"godwit/internal/textfile"
 	"godwit/transfer/content"
@@ -146,13 +145,10 @@ func locate(err error, unit string, n int) error {
 }
 
 // isSource reports whether a text is a URL that any list may name.
-func isSource(s string) bool { return IsRemote(s) || locator.IsObject(s) }
+func isSource(s string) bool { return locator.SchemeOf(s).IsRemote() }
 
-// IsRemote reports whether a text is a URL of a server from which files can be downloaded.
-func IsRemote(s string) bool { return IsWeb(s) || locator.OnFileServer(s) }
+// onServer reports whether a text is the URL of a file on a server.
+func onServer(s string) bool { return locator.SchemeOf(s).HasHost() }
 
-// IsWeb reports whether a text is an http or https URL.
-func IsWeb(s string) bool {
-	scheme, _, found := strings.Cut(s, "://")
-	return found && (strings.EqualFold(scheme, "http") || strings.EqualFold(scheme, "https"))
-}
+// isWeb reports whether a text is the URL of a web server.
+func isWeb(s string) bool { return locator.SchemeOf(s).TakesHTTPOptions() }

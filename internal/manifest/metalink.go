@@ -93,9 +93,9 @@ func (f *metalinkFile) bestURLs() []string {
 		url := strings.TrimSpace(u.URL)
 		switch _, invalid := locator.NormalizeRemote(url, "url"); {
 		case u.Type == "bittorrent", invalid != nil && len(all) > 1:
-		case IsWeb(url):
+		case isWeb(url):
 			web = append(web, url)
-		case IsRemote(url) && strings.EqualFold(url[:3], "ftp"):
+		case onServer(url) && !locator.SchemeOf(url).SSH:
 			ftp = append(ftp, url)
 		}
 	}

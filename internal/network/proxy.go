@@ -12,6 +12,7 @@ import (
 
 	"godwit/internal/network/egress"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -43,14 +44,14 @@ func proxySetting(n remote.Network, scheme string) string {
 	if n.Proxy != "" {
 		return n.Proxy
 	}
-	switch scheme {
-	case "http":
+	switch locator.SchemeNamed(scheme).Proxy {
+	case locator.HTTPProxy:
 		return n.HTTPProxy
-	case "https":
+	case locator.HTTPSProxy:
 		return n.HTTPSProxy
-	case "ftp", "ftps":
+	case locator.FTPProxy:
 		return n.FTPProxy
-	case "sftp":
+	case locator.SFTPProxy:
 		return n.SFTPProxy
 	}
 	return ""
@@ -63,9 +64,8 @@ func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
 		return nil, nil
 	}
 	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
-	if u.Scheme != "http" {
-		u = &url.URL{Scheme: "https", Host: u.Host} // package httpproxy knows no other schemes
-	}
+	// Package httpproxy knows only the schemes of the web.
+	u = &url.URL{Scheme: cmp.Or(locator.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
 	used, err := judge.ProxyFunc()(u)
 	// Whoever names a proxy for everything means this machine too, which is never
 	// reached through one of the environment.

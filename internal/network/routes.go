@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -145,7 +146,7 @@ func (t *Route) SetHost(r *http.Request, headers []remote.Header) {
 		if h.Name != "Host" {
 			continue
 		}
-		if r.Host = h.Value; t.forwards && r.URL.Scheme == "http" {
+		if r.Host = h.Value; t.forwards && !locator.SchemeNamed(r.URL.Scheme).TLS {
 			r.URL.Opaque = "//" + r.URL.Host + r.URL.EscapedPath()
 		}
 	}

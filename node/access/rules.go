@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"godwit/internal/network/egress"
 	"godwit/node/config"
@@ -85,7 +84,7 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 
 // checkOrigin judges where a download comes from.
 func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
-	if locator.InStore(spec.Source) {
+	if locator.SchemeOf(spec.Source).IsStore() {
 		return r.checkRead(spec)
 	}
 	return r.checkFar("source.url", spec.Source)
@@ -94,7 +93,7 @@ func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
 // CheckURL checks a normalized URL that replaces the URL of an existing transfer.
 func (r Rules) CheckURL(url string) *errcode.Error {
 	var e *errcode.Error
-	if locator.InStore(url) {
+	if locator.SchemeOf(url).IsStore() {
 		e = r.checkNear(url, "url", "uses")
 	} else {
 		e = r.checkFar("url", url)
@@ -127,7 +126,7 @@ func (r Rules) spooled(place string) bool {
 
 // isRecord reports whether a place is an object of the state store.
 func (r Rules) isRecord(place string) bool {
-	name, isObject := strings.CutPrefix(place, "s3://")
+	name, isObject := locator.ObjectName(place)
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 
@@ -146,7 +145,7 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 // spool, and a file must lie below a root.
 func (r Rules) checkNear(place, field, does string) *errcode.Error {
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
-	path, isFile := strings.CutPrefix(place, "file://")
+	path, isFile := locator.FilePath(place)
 	if !isFile {
 		denied.Code = errcode.KeyReserved
 	}
@@ -237,7 +236,7 @@ func (r Rules) checkSource(source string) *errcode.Error {
 	if err != nil {
 		return nil
 	}
-	port := uint16(locator.DefaultPort(u.Scheme))
+	port := uint16(locator.SchemeNamed(u.Scheme).Port)
 	if n, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
 		port = uint16(n)
 	}

@@ -80,7 +80,7 @@ func (s *service) query(req *pb.ListTransfersRequest) (actors.Query, error) {
 
 // searchText leaves out what is never searched, the query of a web address.
 func searchText(text string) string {
-	if text = strings.TrimSpace(text); strings.HasPrefix(text, "http") && strings.Contains(text, "://") {
+	if text = strings.TrimSpace(text); locator.SchemeOf(text).TakesHTTPOptions() {
 		text, _, _ = strings.Cut(text, "?")
 	}
 	return text

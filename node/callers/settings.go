@@ -17,6 +17,7 @@ import (
 
 	"godwit/actors/places"
 	"godwit/storage/s3/aws"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -53,10 +54,10 @@ type Secrets struct {
 // fingerprint returns the hashes of the settings that concern a transfer.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
-	if places.Uses(spec, "s3") {
+	if places.Uses(spec, locator.Scheme.HasBuckets) {
 		identities = append(identities, s.AWS.Identity)
 	}
-	if usesSFTP(spec) {
+	if usesSSH(spec) {
 		identities = append(identities, s.SSH)
 	}
 	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
@@ -66,8 +67,9 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	return f
 }
 
-func usesSFTP(spec *request.Spec) bool {
-	return places.Uses(spec, "sftp") || slices.ContainsFunc(spec.Mirrors, func(url string) bool { return places.Scheme(url) == "sftp" })
+func usesSSH(spec *request.Spec) bool {
+	overSSH := func(s locator.Scheme) bool { return s.SSH }
+	return places.Uses(spec, overSSH) || slices.ContainsFunc(spec.Mirrors, locator.Where(overSSH))
 }
 
 func hash(values ...any) string {

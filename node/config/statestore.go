@@ -94,7 +94,7 @@ const (
 func (s StateStore) Spool() string {
 	switch {
 	case s.Dir != "":
-		return "file://" + s.SpoolDir() + "/"
+		return locator.FileURL(s.SpoolDir() + "/")
 	case s.S3.Prefix == "":
 		return ""
 	}
@@ -112,11 +112,11 @@ func (s StateStore) SpoolDir() string {
 // InSpool reports whether a canonical location is in the spool, or might be for a store that
 // normalizes names.
 func InSpool(place, spool string) bool {
-	folder, isS3 := strings.CutPrefix(spool, "s3://")
+	folder, isS3 := locator.ObjectName(spool)
 	if !isS3 {
 		return strings.HasPrefix(place, spool)
 	}
-	name, isObject := strings.CutPrefix(place, "s3://")
+	name, isObject := locator.ObjectName(place)
 	return isObject && locator.ObjectUnder(name, folder)
 }
 

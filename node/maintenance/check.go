@@ -14,6 +14,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/completion"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -138,7 +139,7 @@ func (c *checker) checkRecord(one stored) {
 	}
 	c.links.note(one.Key, m)
 	if t, ok := m.(*recordpb.Transfer); ok {
-		if object, isS3 := strings.CutPrefix(t.GetSpec().GetDestination(), "s3://"); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
+		if object, isS3 := locator.ObjectName(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
 			bucket, _, _ := strings.Cut(object, "/")
 			c.buckets[bucket] = true
 		}

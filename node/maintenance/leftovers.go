@@ -37,10 +37,10 @@ type claims struct {
 // which is unique whatever links lead to it, an upload in S3 without the mark for missing
 // checksums.
 func claimKey(scheme, name, id string) string {
-	if scheme == "file" {
+	if locator.SchemeNamed(scheme).IsLocal() {
 		name = ""
 	}
-	if _, unmarked, marked := strings.Cut(id, ":"); marked && scheme == "s3" {
+	if _, unmarked, marked := strings.Cut(id, ":"); marked && locator.SchemeNamed(scheme).HasBuckets() {
 		id = unmarked
 	}
 	return scheme + "\x00" + name + "\x00" + id
@@ -80,7 +80,7 @@ func (c *claims) add(t *recordpb.Transfer) {
 		into = c.ended
 	}
 	into[destination] = true
-	if scheme == "file" {
+	if locator.SchemeNamed(scheme).IsLocal() {
 		into[scheme+"://"+dir.CutName(name)] = true
 		if folder, err := filepath.EvalSymlinks(filepath.Dir(name)); err == nil {
 			into[scheme+"://"+dir.CutName(filepath.Join(folder, filepath.Base(name)))] = true
@@ -126,7 +126,7 @@ func (s *candidate) url() string {
 	if s.published != nil {
 		return s.scheme + "://" + s.published.Name
 	}
-	if s.scheme == "file" {
+	if locator.SchemeNamed(s.scheme).IsLocal() {
 		return s.scheme + "://" + filepath.Join(filepath.Dir(s.pending.Upload.Name), s.pending.Upload.ID)
 	}
 	return s.scheme + "://" + s.pending.Upload.Name + "?uploadId=" + s.pending.Upload.ID
@@ -227,7 +227,7 @@ func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 }
 
 func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, error) {
-	scheme, folder, _ := strings.Cut(place, "://")
+	scheme, folder := locator.SchemeOf(place).Name, locator.NameInStore(place)
 	store := c.Objects[scheme]
 	if store == nil {
 		return nil, nil
@@ -250,7 +250,7 @@ func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, 
 		return out, err
 	}
 	return out, store.ListPending(ctx, folder, func(p storage.Pending) error {
-		inSpool := c.Spool != "" && strings.HasPrefix(scheme+"://"+p.Upload.Name, c.Spool)
+		inSpool := c.Spool != "" && strings.HasPrefix(p.Upload.Name, locator.NameInStore(c.Spool))
 		if now.Sub(p.Changed) < minAge || inSpool != spooled {
 			return nil
 		}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"godwit/node/config"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -105,7 +105,7 @@ func (s *Watcher) Why(spec *request.Spec) string {
 	if now.memory {
 		return fmt.Sprintf("this node has less than %s of memory left", s.leastMemory)
 	}
-	path, toFile := strings.CutPrefix(spec.Destination, "file://")
+	path, toFile := locator.FilePath(spec.Destination)
 	if toFile && spec.Direction == request.Download && covers(now.folders, path) {
 		return fmt.Sprintf("less than %s is left on the disk of its destination", s.leastDisk)
 	}

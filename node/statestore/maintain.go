@@ -18,6 +18,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
+	"godwit/transfer/locator"
 )
 
 // leaseWatch is for how long leases are watched before a state store counts as
@@ -136,7 +137,10 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 	}
 	check.Objects = map[string]storage.PendingLister{"s3": objects}
 	for _, place := range buckets {
-		place = strings.Trim(strings.TrimPrefix(place, "s3://"), "/")
+		if name, isURL := locator.ObjectName(place); isURL {
+			place = name
+		}
+		place = strings.Trim(place, "/")
 		bucket, _, _ := strings.Cut(place, "/")
 		if err := s3.ValidateBucket(bucket); err != nil {
 			return config.Errorf("bucket", "%q: %s", place, err)
@@ -150,7 +154,7 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 			return &config.Error{Key: "file-root", Message: "cannot be opened", Err: err}
 		}
 		roots = append(roots, real)
-		check.Places = append(check.Places, "file://"+real+"/")
+		check.Places = append(check.Places, locator.FileURL(real+"/"))
 	}
 	if spool := at.SpoolDir(); spool != "" {
 		if _, err := os.Stat(spool); err == nil {

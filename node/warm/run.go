@@ -24,6 +24,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
@@ -162,7 +163,7 @@ func (r *run) list(ctx context.Context) ([]warm.ListEntry, *errcode.Error) {
 	}
 	list := make([]warm.ListEntry, len(entries))
 	for i, e := range entries {
-		if !manifest.IsRemote(e.URL) {
+		if !locator.SchemeOf(e.URL).HasHost() {
 			return nil, listError("entry " + strconv.Itoa(i+1) + " is no URL")
 		}
 		list[i] = listed(e)

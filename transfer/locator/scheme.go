@@ -136,6 +136,9 @@ func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
 // apply.
 func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
 
+// IsRemote reports whether places are on other machines: on a server or in an object store.
+func (s Scheme) IsRemote() bool { return s.Known() && !s.IsLocal() }
+
 // TakesHTTPOptions reports whether the user shapes the requests: with a query, a method, a body, a
 // form or an upload protocol. The server decides what they mean, and may respond with a web page.
 func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
@@ -153,6 +156,11 @@ func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 
 // UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
 func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
+
+// Where returns a function that reports whether the scheme of a URL has a capability.
+func Where(has func(Scheme) bool) func(url string) bool {
+	return func(url string) bool { return has(SchemeOf(url)) }
+}
 
 // Prefixes lists the schemes that have a capability for a message: "http://, https:// or sftp://".
 func Prefixes(has func(Scheme) bool) string {

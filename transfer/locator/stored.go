@@ -31,7 +31,17 @@ func FilePath(url string) (string, bool) {
 	if !SchemeOf(url).IsLocal() {
 		return "", false
 	}
-	return unescapeLocal(url[len(fileScheme):]), true
+	return NameInStore(url), true
+}
+
+// NameInStore returns the name within its store of what a URL names: the path of a local file, or
+// "bucket/key".
+func NameInStore(url string) string {
+	scheme, name, _ := strings.Cut(url, "://")
+	if SchemeNamed(scheme).IsLocal() {
+		return unescapeLocal(name)
+	}
+	return name
 }
 
 func escapeLocal(path string) string { return path }
@@ -46,8 +56,7 @@ func ObjectName(url string) (string, bool) {
 	if !SchemeOf(url).HasBuckets() {
 		return "", false
 	}
-	_, name, _ := strings.Cut(url, "://")
-	return name, true
+	return NameInStore(url), true
 }
 
 // ParseLocation is [Parse] for one local file or one object: file:///absolute/path or

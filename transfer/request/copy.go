@@ -20,5 +20,5 @@ func (s *Spec) BetweenServers() bool { return s.Direction == Upload && onServer(
 
 func onServer(url string) bool {
 	scheme, _, found := strings.Cut(url, "://")
-	return found && (locator.OnFileServer(url) || locator.DefaultPort(strings.ToLower(scheme)) != 0)
+	return found && (locator.SchemeOf(url).ServesFiles() || locator.SchemeNamed(strings.ToLower(scheme)).Port != 0)
 }

@@ -13,7 +13,7 @@ import (
 // checkFileServer refuses what would have no effect on a server that does not speak
 // HTTP, and a lone key elsewhere.
 func checkFileServer(s *Spec) *errcode.Error {
-	if !locator.OnFileServer(s.RemoteURL()) {
+	if !locator.SchemeOf(s.RemoteURL()).ServesFiles() {
 		if s.Network.Key != "" && s.Network.Certificate == "" {
 			return errcode.Invalid(errcode.Network, "network", "a key without a certificate belongs to sftp:// URLs")
 		}

@@ -23,7 +23,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []s
 // checkObjectHeaders brings the headers of a result into canonical form.
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
-	if len(s.ObjectHeaders) > 0 && !locator.IsObject(s.Destination) {
+	if len(s.ObjectHeaders) > 0 && !locator.SchemeOf(s.Destination).HasBuckets() {
 		return errcode.Invalid(errcode.Field, field, "only a result in S3 is stored with headers")
 	}
 	headers, err := remote.NormalizeHeaders(s.ObjectHeaders)

@@ -10,7 +10,7 @@ import (
 // fetchIntoStore makes a download of an upload of what is in a store to an object:
 // the node fetches it, as it does from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
-	if s.Direction != Upload || !locator.InStore(s.Source) || !locator.IsObject(s.Destination) {
+	if s.Direction != Upload || !locator.SchemeOf(s.Source).IsStore() || !locator.SchemeOf(s.Destination).HasBuckets() {
 		return nil
 	}
 	if err := checkInPlace(s); err != nil {
@@ -25,7 +25,7 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 
 // checkStoredSource refuses what would have no effect on a source in a store.
 func checkStoredSource(s *Spec) *errcode.Error {
-	if s.Direction != Download || !locator.InStore(s.Source) {
+	if s.Direction != Download || !locator.SchemeOf(s.Source).IsStore() {
 		return nil
 	}
 	switch {

@@ -175,7 +175,7 @@ func normalizeChecksum(s *Spec) *errcode.Error {
 
 func checkNumbers(s *Spec) *errcode.Error {
 	least := int64(leastPartSize)
-	if locator.IsObject(s.Destination) {
+	if locator.SchemeOf(s.Destination).HasBuckets() {
 		least = leastS3Part
 	}
 	switch {

@@ -34,7 +34,7 @@ const (
 func normalizeOutgoing(s *Spec) *errcode.Error {
 	if s.Direction != Upload {
 		o := s.Outgoing
-		o.Spooled = o.Spooled && !locator.InStore(s.Source)
+		o.Spooled = o.Spooled && !locator.SchemeOf(s.Source).IsStore()
 		if !reflect.ValueOf(o).IsZero() {
 			return errcode.Invalid(errcode.Field, "upload", "a download has no upload; say UPLOAD as its direction")
 		}
@@ -74,7 +74,7 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 // refuseDownloadFields refuses what would have no effect.
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
-	case s.IfExists != IfExistsFail && !locator.OnFileServer(s.Destination):
+	case s.IfExists != IfExistsFail && !locator.SchemeOf(s.Destination).ServesFiles():
 		return errcode.Invalid(errcode.Field, "if_exists", "what happens to what exists at the server is up to the server")
 	case len(s.Mirrors) > 0:
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
@@ -122,8 +122,9 @@ func normalizeProtocol(s *Spec) *errcode.Error {
 }
 
 func checkInPlace(s *Spec) *errcode.Error {
-	if s.Outgoing.InPlace && !locator.OnFileServer(s.Destination) {
-		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to an sftp:// URL can be written in place")
+	if s.Outgoing.InPlace && !locator.SchemeOf(s.Destination).InPlace {
+		return errcode.Invalid(errcode.Field, "upload.inplace", "only an upload to %s can be written in place",
+			locator.Prefixes(func(s locator.Scheme) bool { return s.InPlace }))
 	}
 	return nil
 }

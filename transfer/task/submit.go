@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -36,10 +37,7 @@ func lastSegment(destination string) string {
 	return name
 }
 
-func httpURL(text string) bool {
-	scheme, _, found := strings.Cut(text, "://")
-	return found && (strings.EqualFold(scheme, "http") || strings.EqualFold(scheme, "https"))
-}
+func httpURL(text string) bool { return locator.SchemeOf(text).TakesHTTPOptions() }
 
 func (v Vars) values() map[string]string {
 	return map[string]string{"id": v.ID, "name": v.Name, "destination": v.Destination, "group": v.Group, "task": v.Task}

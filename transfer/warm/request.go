@@ -45,7 +45,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 			d.Declared = sum
 		}
 	}
-	if locator.InStore(i.URL) {
+	if locator.SchemeOf(i.URL).IsStore() {
 		return d, invalid(errcode.URLScheme, "source", "a list has URLs of servers only")
 	}
 	d.Headers = slices.Concat(s.headers(i.URL), i.Headers)

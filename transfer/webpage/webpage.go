@@ -50,7 +50,7 @@ const (
 // Applies reports whether a response of this type to a download can be an unexpected web page, so
 // that [Judge] needs its first bytes. A declared checksum is a stricter test.
 func Applies(spec *request.Spec, contentType string) bool {
-	if locator.InStore(spec.Source) || locator.OnFileServer(spec.Source) || spec.HasChecksum() {
+	if !locator.SchemeOf(spec.Source).OverHTTP() || spec.HasChecksum() {
 		return false
 	}
 	return (isHTMLType(contentType) || isGenericType(contentType)) && declaredKind(spec) != kindHTML &&

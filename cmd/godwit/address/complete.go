@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"godwit/cmd/godwit/terminal"
-	"godwit/internal/manifest"
 	"godwit/transfer/locator"
 )
 
@@ -28,10 +27,10 @@ func Complete(arg string) string {
 			}
 		}
 	}
-	if _, err := url.PathUnescape(arg); err != nil && locator.OnFileServer(arg) {
+	if _, err := url.PathUnescape(arg); err != nil && locator.SchemeOf(arg).ServesFiles() {
 		arg = strings.ReplaceAll(arg, "%", "%25") // the name is not percent-encoded
 	}
-	if manifest.IsRemote(arg) {
+	if locator.SchemeOf(arg).HasHost() {
 		arg = strings.ReplaceAll(arg, " ", "%20")
 	}
 	return arg
@@ -52,18 +51,6 @@ func IsFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// IsFolder reports whether files keep their names at a URL: its path ends in a slash, or it names
-// only a bucket.
-func IsFolder(url string) bool {
-	if locator.IsObject(url) {
-		return strings.HasSuffix(url, "/") || !strings.Contains(url[len("s3://"):], "/")
-	}
-	if !locator.OnFileServer(url) {
-		url, _, _ = strings.Cut(url, "?")
-	}
-	return strings.HasSuffix(url, "/")
-}
-
 // Path returns the path of a file URL; invalid escapes are kept as they are.
 func Path(path string) string {
 	if plain, err := url.PathUnescape(path); err == nil {
@@ -74,5 +61,8 @@ func Path(path string) string {
 
 // Printable returns a destination as it is shown to users.
 func Printable(destination string) string {
-	return terminal.Printable(strings.TrimPrefix(destination, "file://"))
+	if path, isFile := locator.FilePath(destination); isFile {
+		return terminal.Printable(path)
+	}
+	return terminal.Printable(destination)
 }

@@ -22,20 +22,20 @@ type Folder struct {
 // one with a trailing slash take the name of the source; relative paths are
 // those of the current folder.
 func (f Folder) Resolve(dest, source string) (string, error) {
-	scheme, rest, isURL := strings.Cut(dest, "://")
-	switch {
+	name, rest, isURL := strings.Cut(dest, "://")
+	switch scheme := locator.SchemeNamed(name); {
 	case dest == "-":
 		return "", failure.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
 	case !isURL:
-		return "file://" + f.file(dest, source), nil
-	case strings.EqualFold(scheme, "file"):
-		return "file://" + f.named(Path(rest), source), nil
-	case strings.EqualFold(scheme, "s3"):
-		return "s3://" + object(rest, source), nil
-	case strings.EqualFold(scheme, "http"), strings.EqualFold(scheme, "https"):
+		return locator.FileURL(f.file(dest, source)), nil
+	case scheme.IsLocal():
+		return locator.FileURL(f.named(Path(rest), source)), nil
+	case scheme.HasBuckets():
+		return locator.ObjectURL(object(rest, source)), nil
+	case scheme.TakesHTTPOptions():
 		return "", failure.Usagef("DEST must not be a web address; to download several files give them with -i, one a line")
 	default:
-		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(scheme))
+		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(name))
 	}
 }
 

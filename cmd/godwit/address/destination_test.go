@@ -57,7 +57,7 @@ func FuzzResolve(f *testing.F) {
 		if !strings.HasPrefix(got, "file://") && !strings.HasPrefix(got, "s3://") {
 			t.Fatalf("resolve(%q, %q) = %q", dest, url, got)
 		}
-		if l, e := locator.ParseLocation(got, "destination"); e == nil && l.Key == "" {
+		if l, e := locator.ParseLocation(got, "destination"); e == nil && l.Path == "" {
 			t.Fatalf("resolve(%q, %q) = %q has no name", dest, url, got)
 		}
 	})

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/internal/manifest"
+	"godwit/transfer/locator"
 )
 
 // UnknownCommand names the nearest commands.
@@ -24,7 +24,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	}
 	hint := ""
 	switch {
-	case manifest.IsRemote(word):
+	case locator.SchemeOf(word).HasHost():
 		hint = fmt.Sprintf("; to download it: %s get URL", cmd.CommandPath())
 	case len(near) > 0:
 		hint = fmt.Sprintf("; did you mean '%s'?", strings.Join(near, "' or '"))

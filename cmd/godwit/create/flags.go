@@ -154,7 +154,7 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 
 // loadBody reads the file of --body, once for all downloads.
 func (f *downloadFlags) loadBody(stdin io.Reader) (err error) {
-	if f.body != "" && !locator.InStore(f.body) {
+	if f.body != "" && !locator.SchemeOf(f.body).IsStore() {
 		f.content, err = readBody(f.body, stdin)
 	}
 	return err
@@ -165,7 +165,7 @@ func (f *downloadFlags) fillBody(t *pb.Transfer) {
 		return
 	}
 	t.Body = f.content
-	if locator.InStore(f.body) {
+	if locator.SchemeOf(f.body).IsStore() {
 		t.BodySource = &pb.Endpoint{Url: f.body}
 	}
 	if t.Method == "" {

@@ -190,16 +190,16 @@ func (g *getCommand) localRequests(args []string) ([]*downloadRequest, error) {
 func endsWithDestination(args []string) bool {
 	last := args[len(args)-1]
 	isMetalinkSource := strings.EqualFold(path.Ext(last), ".meta4") || isMetalink(last) && isLocalMetalink(args[0])
-	return !manifest.IsRemote(last) && !isMetalinkSource
+	return !locator.SchemeOf(last).HasHost() && !isMetalinkSource
 }
 
 // entries returns an entry for each URL or Metalink of the command line.
 func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
-	if manifest.IsRemote(g.out) { // curl's -O, which has no value
+	if locator.SchemeOf(g.out).HasHost() { // curl's -O, which has no value
 		args, g.out = append([]string{g.out}, args...), ""
 	}
 	for i, arg := range args {
-		if manifest.IsRemote(arg) || i == 0 && !slices.ContainsFunc(args, manifest.IsRemote) {
+		if locator.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, locator.Where(locator.Scheme.HasHost)) {
 			args[i] = address.Complete(arg)
 		}
 	}
@@ -229,7 +229,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	for i, arg := range args {
 		switch {
 		case isLocalMetalink(arg):
-		case locator.IsObject(arg) && address.IsFolder(arg):
+		case locator.SchemeOf(arg).HasBuckets() && locator.NamesFolder(arg):
 			return nil, failure.Usagef("%s is a folder; name its objects, or list them in a file for -i", terminal.Printable(arg))
 		case i > 0 && !isSource(arg):
 			return nil, failure.Usagef("%q is no URL; a destination comes last", arg)
@@ -248,4 +248,4 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 }
 
 // isSource reports whether a download can come from s.
-func isSource(s string) bool { return manifest.IsRemote(s) || locator.InStore(s) }
+func isSource(s string) bool { return locator.SchemeOf(s).Known() }

@@ -43,7 +43,7 @@ type downloadRequest struct {
 // readList returns the downloads of a local input file, and none if the list is on a server.
 func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	switch {
-	case len(args) > 1 || len(args) == 1 && (manifest.IsRemote(args[0]) || args[0] == "-"):
+	case len(args) > 1 || len(args) == 1 && (locator.SchemeOf(args[0]).HasHost() || args[0] == "-"):
 		return nil, failure.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case g.spec.id != "" || g.out != "":
 		return nil, failure.Usagef("--id and --out name one download; they do not go with --input-file")
@@ -92,7 +92,7 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		if !manifest.IsRemote(e.URL) && !locator.IsObject(e.URL) {
+		if !locator.SchemeOf(e.URL).IsRemote() {
 			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
@@ -239,6 +239,6 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")
-	o.nameless = !o.named && manifest.IsRemote(e.URL) && locator.Nameless(e.URL)
+	o.nameless = !o.named && locator.SchemeOf(e.URL).HasHost() && locator.Nameless(e.URL)
 	return o, err
 }

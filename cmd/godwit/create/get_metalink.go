@@ -69,7 +69,7 @@ func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, al
 // store.
 func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *downloadRequest) ([]*downloadRequest, error) {
 	url, to := o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl()
-	if !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.InStore(url) {
+	if !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
 		return []*downloadRequest{o}, nil
 	}
 	saved, err := g.document(ctx, s, url, o.transfer)
@@ -90,7 +90,7 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 		default:
 			files[i].Dest = to + "/" + files[i].Dest
 		}
-		if name, isFile := strings.CutPrefix(files[i].Dest, "file://"); isFile {
+		if name, isFile := locator.FilePath(files[i].Dest); isFile {
 			files[i].Dest = name // the URL of a file would be decoded again
 		}
 	}

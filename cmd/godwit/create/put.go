@@ -18,7 +18,6 @@ import (
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
-	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -187,7 +186,7 @@ func (p *putCommand) request(what uploadSource, url string) (t *pb.Transfer, err
 			return nil, err
 		}
 	}
-	if locator.IsObject(url) {
+	if locator.SchemeOf(url).HasBuckets() {
 		return t, p.downloadToObject(t, what.name)
 	}
 	t.Upload.Name = what.name
@@ -220,7 +219,7 @@ func (p *putCommand) splitArgs(args []string) (sources []string, url string, err
 		return nil, "", failure.Usagef("an argument is missing: godwit put SRC... URL")
 	case p.spec.related && !form:
 		return nil, "", failure.Usagef("--form-related needs --form")
-	case slices.ContainsFunc(args[:last], manifest.IsWeb):
+	case slices.ContainsFunc(args[:last], locator.Where(locator.Scheme.TakesHTTPOptions)):
 		return nil, "", failure.Usagef("the sources come first, and one URL: godwit put SRC... URL")
 	}
 	return args[:last], address.Complete(args[last]), nil
@@ -254,11 +253,11 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 // sourceURL turns a source into a URL; relative paths start at the current folder. If local, it
 // checks that the file can be read.
 func sourceURL(source string, local bool) (string, error) {
-	path, isFile := strings.CutPrefix(source, "file://")
+	path, isFile := locator.FilePath(source)
 	switch {
 	case isFile:
 		path = address.Path(path)
-	case locator.InStore(source):
+	case locator.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):
 		return "", failure.Usagef("a source is a path, file:///path or s3://bucket/key")
@@ -276,7 +275,7 @@ func sourceURL(source string, local bool) (string, error) {
 			return "", err
 		}
 	}
-	return "file://" + path, nil
+	return locator.FileURL(path), nil
 }
 
 func checkSource(path string) error {

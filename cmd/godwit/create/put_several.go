@@ -83,12 +83,14 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 // expand returns a source itself, or the files below a local folder. Their names begin with that
 // of the folder, unless it was given with a slash at the end.
 func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
-	place, isURL := strings.CutPrefix(s.source, "file://")
+	place, isURL := locator.FilePath(s.source)
 	if isURL {
 		place = address.Path(place)
+	} else {
+		place = s.source
 	}
 	info, err := os.Stat(place)
-	if locator.IsObject(s.source) || len(p.Target.Servers) > 0 || err != nil || !info.IsDir() {
+	if locator.SchemeOf(s.source).HasBuckets() || len(p.Target.Servers) > 0 || err != nil || !info.IsDir() {
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(place))}}, nil
 	}
 	below := s.name
@@ -135,7 +137,7 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 		t, err := p.request(uploadSource{source: strings.Join(sources, "")}, url)
 		return []*pb.Transfer{t}, err
 	}
-	folder := address.IsFolder(url)
+	folder := locator.NamesFolder(url)
 	if !folder && p.input == "" && len(sources) == 1 {
 		t, err := p.request(uploadSource{source: sources[0]}, url)
 		return []*pb.Transfer{t}, err

@@ -5,15 +5,15 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // downloadToObject turns an upload to an object into a download: the node fetches the source into
 // its store. Options that only uploads have stay in the request, so that the node refuses them.
 func (p *putCommand) downloadToObject(t *pb.Transfer, name string) error {
-	if url := t.GetDestination().GetUrl(); address.IsFolder(url) {
+	if url := t.GetDestination().GetUrl(); locator.NamesFolder(url) {
 		if name == "" {
 			return failure.Usagef("give the object a name: s3://bucket/key")
 		}

@@ -2,13 +2,11 @@ package create
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/submit"
-	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -63,8 +61,8 @@ var flagScopes = map[string][]condition{
 	"insecure-tls":       {mayUseTLS},
 	"key":                {notInStore},
 	"host-key": {
-		{func(u use) bool { return u.uses(scheme("sftp")) || !u.uses(scheme("ftp", "http")) }, "on ftp:// and http:// URLs, whose servers are not verified", true},
-		{func(u use) bool { return u.uses(scheme("sftp")) }, "without an sftp:// URL", false},
+		{func(u use) bool { return u.uses(overSSH) || !u.uses(unverified) }, "on ftp:// and http:// URLs, whose servers are not verified", true},
+		{func(u use) bool { return u.uses(overSSH) }, "without an sftp:// URL", false},
 	},
 	"load-cookies": {overHTTP},
 	"user":         {notInStore},
@@ -102,14 +100,16 @@ var (
 	notStdout     = condition{holds: func(u use) bool { return !u.stdout }, otherwise: "with standard output as the destination"}
 	withServer    = condition{holds: func(u use) bool { return u.server }, otherwise: "without --server"}
 	withoutServer = condition{holds: func(u use) bool { return !u.server }, otherwise: "with --server"}
-	toFile        = condition{holds: func(u use) bool { return !locator.IsObject(u.GetDestination().GetUrl()) }, otherwise: "on a destination in S3"}
+	toFile        = condition{holds: func(u use) bool { return !locator.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() }, otherwise: "on a destination in S3"}
 	notSkipping   = condition{holds: func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP }, otherwise: "with --if-exists skip"}
-	overHTTP      = condition{holds: func(u use) bool { return u.uses(manifest.IsWeb) }, otherwise: "without an http:// or https:// URL"}
-	notInStore    = condition{holds: func(u use) bool { return u.uses(manifest.IsRemote) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
+	overHTTP      = condition{holds: func(u use) bool { return u.uses(locator.Scheme.OverHTTP) }, otherwise: "without an http:// or https:// URL"}
+	notInStore    = condition{holds: func(u use) bool { return u.uses(locator.Scheme.HasHost) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
 	// An http:// URL may redirect to https, and a proxy may speak TLS.
 	mayUseTLS = condition{
 		holds: func(u use) bool {
-			return u.uses(scheme("http", "https", "ftps", "ftpes")) || u.uses(manifest.IsRemote) && scheme("https")(u.GetNetwork().GetProxy())
+			return u.uses(func(s locator.Scheme) bool {
+				return s.OverHTTP() || s.TLS || s.HasHost() && locator.SchemeOf(u.GetNetwork().GetProxy()).TLS
+			})
 		},
 		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
 	}
@@ -135,19 +135,18 @@ func notEmpty(flag string) condition {
 	return condition{func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" }, "with an empty value, so nothing would be checked", true}
 }
 
-func scheme(names ...string) func(url string) bool {
-	return func(url string) bool {
-		name, _, _ := strings.Cut(url, "://")
-		return slices.Contains(names, strings.ToLower(name))
-	}
-}
+func overSSH(s locator.Scheme) bool { return s.SSH }
+
+// unverified reports whether neither a certificate nor a host key identifies the server.
+func unverified(s locator.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
 
 func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 
-// uses reports whether any URL at the far end of the transfer matches.
-func (u use) uses(matches func(url string) bool) bool {
+// uses reports whether any URL at the far end of the transfer has a capability.
+func (u use) uses(has func(locator.Scheme) bool) bool {
+	matches := locator.Where(has)
 	if u.uploads() {
 		return matches(u.GetDestination().GetUrl())
 	}
@@ -157,7 +156,7 @@ func (u use) uses(matches func(url string) bool) bool {
 // canFailIfExists is false for an upload over HTTP with the policy FAIL, which a node cannot tell from
 // the default. Nodes refuse the other policies themselves.
 func (u use) canFailIfExists() bool {
-	return !u.uploads() || !u.uses(manifest.IsWeb) || u.GetIfExists() != pb.ExistsPolicy_FAIL
+	return !u.uploads() || !u.uses(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 }
 
 // mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
@@ -168,7 +167,7 @@ func (u use) mayAnnounce() bool {
 func (u use) mayHaveParts() bool {
 	protocol := remote.Protocol(u.GetUpload().GetProtocol())
 	whole := protocol == remote.ProtocolPut || protocol == remote.ProtocolPost || u.GetUpload().GetForm() != nil
-	return !whole && !(u.uploads() && u.uses(locator.OnFileServer))
+	return !whole && !(u.uploads() && u.uses(locator.Scheme.ServesFiles))
 }
 
 // checkScopes warns about each flag that has no effect on any transfer of a command, and refuses the

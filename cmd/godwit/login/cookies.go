@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"godwit/cmd/godwit/failure"
-	"godwit/internal/manifest"
 	"godwit/internal/textfile"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // Cookies are those of a cookie file, nil for none.
@@ -61,7 +61,7 @@ func ReadCookies(flag, file string) (*Cookies, error) {
 // Add adds the cookies for a URL to headers that have none.
 func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	u, err := url.Parse(to)
-	if c == nil || err != nil || !manifest.IsWeb(to) ||
+	if c == nil || err != nil || !locator.SchemeOf(to).TakesHTTPOptions() ||
 		slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Cookie") }) {
 		return headers
 	}

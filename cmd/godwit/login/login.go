@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )
@@ -29,12 +28,12 @@ func Add(headers []*pb.Header, login string) []*pb.Header {
 
 // Cut removes NAME:PASSWORD from a URL and returns both parts.
 func Cut(raw string) (bare, login string) {
-	if !manifest.IsRemote(raw) {
+	if !locator.SchemeOf(raw).HasHost() {
 		return raw, ""
 	}
 	scheme, rest, _ := strings.Cut(raw, "://")
 	end := strings.IndexAny(rest, `/?#\`)
-	if locator.OnFileServer(raw) {
+	if locator.SchemeOf(raw).ServesFiles() {
 		end = strings.IndexByte(rest, '/')
 	}
 	if end < 0 {

@@ -186,7 +186,7 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	if download.Headers, err = option.Headers(f.headers); err != nil {
 		return nil, err
 	}
-	if manifest.IsRemote(f.manifest) || locator.IsObject(f.manifest) {
+	if locator.SchemeOf(f.manifest).IsRemote() {
 		bare, userinfo := login.Cut(f.manifest)
 		download.Source, download.Headers = &pb.Endpoint{Url: bare}, login.Add(download.GetHeaders(), userinfo)
 	} else if set.Manifest, err = readList(f.manifest); err != nil {

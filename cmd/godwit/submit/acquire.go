@@ -18,6 +18,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // maxSeries bounds how many ended transfers of the same command are skipped:
@@ -270,7 +271,7 @@ func sourceChanged(t *pb.Transfer) bool {
 
 // fileChanged reports whether a source file has another time or size; the size -1 is unknown.
 func fileChanged(source string, modified *timestamppb.Timestamp, size int64) bool {
-	path, isFile := strings.CutPrefix(source, "file://")
+	path, isFile := locator.FilePath(source)
 	if !isFile || modified == nil {
 		return false
 	}
@@ -285,7 +286,7 @@ func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (boo
 		return true, nil
 	}
 	size := t.GetProgress().GetBytesDone()
-	if path, isFile := strings.CutPrefix(t.GetDestination().GetUrl(), "file://"); isFile && s.Embedded() {
+	if path, isFile := locator.FilePath(t.GetDestination().GetUrl()); isFile && s.Embedded() {
 		info, err := os.Stat(path)
 		return err == nil && sameSize(info, t, size), nil
 	}

@@ -16,6 +16,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // acquireDownload continues the last download to the same destination, even if its options differ:
@@ -47,7 +48,7 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 // lastDownloadTo returns the download that writes to a destination, else the last one that did, or
 // nil.
 func (q *acquirer) lastDownloadTo(ctx context.Context, destination string) (*pb.Transfer, error) {
-	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && strings.HasPrefix(destination, "file://") {
+	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && locator.SchemeOf(destination).IsLocal() {
 		return t, nil // the usual case when a list is fetched again
 	}
 	found := lastDownloads{}
@@ -173,7 +174,7 @@ func numberInSeries(id, base string) int {
 // checkDestinationFree returns an error if the destination exists and must not be overwritten, so
 // that nothing is fetched in vain.
 func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
-	path, isFile := strings.CutPrefix(want.GetDestination().GetUrl(), "file://")
+	path, isFile := locator.FilePath(want.GetDestination().GetUrl())
 	policy := want.GetIfExists()
 	if !isFile || !s.Embedded() || policy == pb.ExistsPolicy_OVERWRITE || policy == pb.ExistsPolicy_SKIP ||
 		want.GetContinueFrom().GetUrl() == want.GetDestination().GetUrl() {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 
 	"godwit/client"
@@ -17,6 +16,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // followOne shows a transfer until it has ended, and returns its last state. The error is that of
@@ -109,5 +109,5 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	if err != nil {
 		return err
 	}
-	return os.Remove(strings.TrimPrefix(want.GetDestination().GetUrl(), "file://"))
+	return os.Remove(locator.NameInStore(want.GetDestination().GetUrl()))
 }

@@ -40,7 +40,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	}
 	// The id follows from both ends.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
-	if sameURL && !locator.InStore(want.GetSource().GetUrl()) {
+	if sameURL && !locator.SchemeOf(want.GetSource().GetUrl()).IsStore() {
 		return acquired{t: last, done: true}, false, nil
 	}
 	found, over, err = q.findResult(ctx, last, want)
@@ -71,7 +71,7 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 
 // localFile returns the path of the destination if the embedded node writes it, or "".
 func localFile(s *session.Session, t *pb.Transfer) string {
-	path, isFile := strings.CutPrefix(t.GetDestination().GetUrl(), "file://")
+	path, isFile := locator.FilePath(t.GetDestination().GetUrl())
 	if !isFile || !s.Embedded() {
 		return ""
 	}
@@ -90,7 +90,7 @@ func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 		return t // the transfer will report the broken link
 	}
 	t = proto.CloneOf(t)
-	t.Destination.Url = "file://" + file
+	t.Destination.Url = locator.FileURL(file)
 	return t
 }
 

@@ -53,12 +53,12 @@ var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*
 func MaskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)
-		if !secretInURL.MatchString(value) || locator.InStore(value) {
+		if !secretInURL.MatchString(value) || locator.SchemeOf(value).IsStore() {
 			continue
 		}
 		shown := locator.RedactURL(value)
 		if !strings.Contains(value, "://") {
-			shown = strings.TrimPrefix(locator.RedactURL("http://"+value), "http://")
+			_, shown, _ = strings.Cut(locator.RedactURL("http://"+value), "://")
 		}
 		message = strings.NewReplacer(strconv.Quote(value), strconv.Quote(shown), value, shown).Replace(message)
 	}

@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"net/url"
@@ -28,10 +29,8 @@ type Policy struct {
 
 // For returns the policy for URLs of a scheme, which also allows the port of its own.
 func (p Policy) For(scheme string) Policy {
-	if scheme == "ftps" { // it is spoken on that of ftp too
-		scheme = "ftp"
-	}
-	p.port = uint16(locator.DefaultPort(scheme))
+	s := locator.SchemeNamed(scheme)
+	p.port = uint16(cmp.Or(s.PlainPort, s.Port))
 	return p
 }
 
@@ -208,15 +207,9 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	return nil
 }
 
-// portOf is the port of an http or https URL.
+// portOf returns the port of a URL, or the default of its scheme.
 func portOf(u *url.URL) string {
-	if p := u.Port(); p != "" {
-		return p
-	}
-	if u.Scheme == "https" {
-		return "443"
-	}
-	return "80"
+	return cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
 }
 
 func denied(subject string, class addressClass) *errcode.Error {

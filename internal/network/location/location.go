@@ -36,14 +36,12 @@ func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
 	}
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
-	if err != nil || ref.User != nil || ref.Opaque != "" && (ref.Scheme == "http" || ref.Scheme == "https") {
+	if err != nil || ref.User != nil || ref.Opaque != "" && locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is no URL")
 	}
-	switch ref.Scheme {
-	case "http", "https":
-	case "":
+	if ref.Scheme == "" {
 		raw = base.ResolveReference(ref).String()
-	default:
+	} else if !locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
 		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to something else than http or https")
 	}
 	u, e := Parse(raw)
@@ -51,6 +49,11 @@ func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not acceptable: %s", e.Message)
 	}
 	return u, nil
+}
+
+// LosesTLS reports whether a redirect leads from a URL with TLS to one without.
+func LosesTLS(from, to *url.URL) bool {
+	return locator.SchemeNamed(from.Scheme).TLS && !locator.SchemeNamed(to.Scheme).TLS
 }
 
 // SameOrigin compares scheme, host and port (RFC 6454) of canonical URLs.

@@ -20,6 +20,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -40,7 +41,7 @@ type account struct {
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
-	port := cmp.Or(u.Port(), map[string]string{"ftp": "21", "ftps": "990"}[u.Scheme])
+	port := cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
 	to := account{
 		scheme: u.Scheme, host: u.Hostname(), address: net.JoinHostPort(u.Hostname(), port),
 		user: "anonymous", password: "anonymous@", network: req.Network,
@@ -239,7 +240,7 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 	d := &dialer{transport: c.transports[to.scheme], account: to, ctx: ctx, explicit: explicit}
 	announced := &announcement{}
 	options := []ftp.DialOption{ftp.DialWithDialFunc(d.dial), ftp.DialWithDebugOutput(announced)}
-	if to.scheme == "ftps" {
+	if locator.SchemeNamed(to.scheme).TLS {
 		var err error
 		if d.tls, err = d.transport.TLS(to.network, to.host); err != nil {
 			return nil, err
@@ -288,7 +289,7 @@ func unauthorized(err error, to account) error {
 		return err
 	case code < 500, strings.Contains(text, "too many"), strings.Contains(text, "maximum"):
 		return errcode.Errorf(errcode.StatusRetry, "the server takes no more connections now (%d)", code)
-	case to.scheme == "ftp" && (code == ftp.StatusNotLoggedIn || code == ftp.StatusFileUnavailable):
+	case !locator.SchemeNamed(to.scheme).TLS && (code == ftp.StatusNotLoggedIn || code == ftp.StatusFileUnavailable):
 		return errcode.Errorf(errcode.Login, "the server does not let %s in (%d); some want ftps://", to.user, code)
 	case code == ftp.StatusNotLoggedIn:
 		return errcode.Errorf(errcode.Login, "the server does not let %s in (%d)", to.user, code)

@@ -26,6 +26,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // openTimeout is how long connecting to a server and opening a file may take.
@@ -81,7 +82,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 // the body, which the caller closes.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
-	if err != nil || u.Scheme != "sftp" {
+	if err != nil || !locator.SchemeNamed(u.Scheme).SSH {
 		return nil, errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))

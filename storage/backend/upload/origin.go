@@ -88,7 +88,7 @@ func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL,
 		return nil, e
 	case d.trusts(first, to):
 		return to, nil
-	case from.Scheme == "https" && to.Scheme != "https":
+	case location.LosesTLS(from, to):
 		return nil, errcode.Errorf(errcode.Downgrade, "the server redirects from https to http")
 	}
 	return nil, elsewhere(to)

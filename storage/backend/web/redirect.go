@@ -44,7 +44,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if e != nil {
 		return hop{}, e
 	}
-	if h.url.Scheme == "https" && target.Scheme != "https" && !h.unprotected {
+	if location.LosesTLS(h.url, target) && !h.unprotected {
 		return hop{}, errcode.Errorf(errcode.Downgrade, "the server redirects from https to %s, where anybody on the way can change the content",
 			locator.RedactURL(target.String()))
 	}
