@@ -144,7 +144,7 @@ func (m *machine) onSessionFound(ev SessionFound) {
 		m.Session.Expires = ev.Expires
 	}
 	size := m.Spec.ContentSize()
-	if ev.Offset == 0 && m.Spec.Outgoing.RepeatUnsafe && (m.Session.Exposed || m.closedOnSFTP()) {
+	if ev.Offset == 0 && m.Spec.Outgoing.RepeatUnsafe && (m.Session.Exposed || m.closedOnServer()) {
 		m.MaybeDuplicate = true
 	}
 	switch {
@@ -158,11 +158,11 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	}
 }
 
-// closedOnSFTP reports whether an SFTP server has the whole content. If the file disappears from
+// closedOnServer reports whether a file server has the whole content. If the file disappears from
 // then on, the server may have processed it.
-func (m *machine) closedOnSFTP() bool {
+func (m *machine) closedOnServer() bool {
 	s := &m.Session
-	return s.Protocol == remote.ProtocolSFTP && s.Offset > 0 && s.Offset == m.Spec.ContentSize()
+	return s.Protocol.WritesFiles() && s.Offset > 0 && s.Offset == m.Spec.ContentSize()
 }
 
 func (m *machine) onConfirmed(ev Confirmed) {
@@ -181,7 +181,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 	m.progressed()
 	unrecorded := m.Session.Offset - m.PersistedBytes
-	if m.c.Now.Sub(m.Persisted) >= sendCheckpoint || m.closedOnSFTP() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
+	if m.c.Now.Sub(m.Persisted) >= sendCheckpoint || m.closedOnServer() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
 		m.persist()
 	}
 }

@@ -283,7 +283,7 @@ func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Ch
 // below it.
 func (s *State) SendURL() string {
 	name, to := s.Spec.Outgoing.Name, s.Spec.Destination
-	if p := s.Session.Protocol; name == "" || p != remote.ProtocolPut && p != remote.ProtocolRange && p != remote.ProtocolSFTP {
+	if p := s.Session.Protocol; name == "" || p != remote.ProtocolPut && p != remote.ProtocolRange && !p.WritesFiles() {
 		return to
 	}
 	return locator.BelowURL(to, name)

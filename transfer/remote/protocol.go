@@ -2,6 +2,7 @@ package remote
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -26,8 +27,9 @@ const (
 	// ProtocolRange sends ranges with PUT and Content-Range (RFC 9110, section
 	// 14.5).
 	ProtocolRange Protocol = "content-range"
-	// ProtocolSFTP is that of sftp:// URLs, and of no others.
+	// ProtocolSFTP and ProtocolFTP follow from the URL; see [Protocol.WritesFiles].
 	ProtocolSFTP Protocol = "sftp"
+	ProtocolFTP  Protocol = "ftp"
 )
 
 // Protocols are the protocols that users can choose, in the order they are shown.
@@ -43,8 +45,12 @@ func (p Protocol) Resumes() bool {
 // HasSession reports whether the server has a resource for each upload, which can be asked for its
 // progress.
 func (p Protocol) HasSession() bool {
-	return p == ProtocolTus || p == ProtocolIETF || p == ProtocolGCS || p == ProtocolSFTP
+	return p == ProtocolTus || p == ProtocolIETF || p == ProtocolGCS || p.WritesFiles()
 }
+
+// WritesFiles reports whether the protocol is that of a file server. The backend of the server names
+// such a protocol, and the session is a temporary file.
+func (p Protocol) WritesFiles() bool { return p != "" && !slices.Contains(Protocols, p) }
 
 // Idempotent reports whether a method with content may be repeated (RFC 9110, section 9.2.2).
 func Idempotent(method string) bool {

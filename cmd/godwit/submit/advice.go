@@ -16,7 +16,7 @@ import (
 func (j *Job) advise(t *pb.Transfer, err error) error {
 	code, status := errcode.Code(client.CodeOf(err)), t.GetResponse().GetStatusCode()
 	switch {
-	case code == errcode.MaybeDuplicate && t.GetUpload().GetChosenProtocol() == string(remote.ProtocolSFTP):
+	case code == errcode.MaybeDuplicate && remote.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
 		return cli.WithAdvice(err, "Ask the receiver what has arrived. To send the file again: "+j.retryCommand(t.GetId())+".")
 	case code == errcode.MaybeDuplicate:
 		return cli.WithAdvice(err, "Look at the server whether the upload arrived. If it did not: "+j.retryCommand(t.GetId())+

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
+	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
 )
 
@@ -62,9 +62,9 @@ func (w *writer) close() (open fs.FileInfo, err error) {
 // damaged returns the error for a closed file that cannot be trusted.
 func (w *writer) damaged(cause string) error {
 	if w.inPlace() {
-		return errIncomplete(cause)
+		return upload.Incomplete(cause)
 	}
-	return startOver("%s", cause)
+	return upload.StartOver("%s", cause)
 }
 
 // plausible reports whether attributes agree with the content. A missing size reads as 0.
@@ -114,7 +114,7 @@ func (w *writer) check(open fs.FileInfo, closed entry) error {
 func (w *writer) publish(closed entry) error {
 	if closed.missing && (!w.session.openSSH && !w.upload.Replace || w.syncFailed) {
 		// If the file is only hidden, the destination may be hidden too, and be replaced by a rename.
-		return errTaken()
+		return upload.FileTaken()
 	}
 	there, err := w.destination(w.session, w.upload)
 	if err != nil {
@@ -132,20 +132,13 @@ func (w *writer) publish(closed entry) error {
 	case err != nil:
 		return err
 	case now.missing, now.unknown() && errors.Is(refusal, fs.ErrNotExist):
-		return errTaken()
+		return upload.FileTaken()
 	}
 	// Somebody else may have taken the name just now.
 	if _, err := w.destination(w.session, w.upload); err != nil {
 		return err
 	}
 	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name")
-}
-
-// errTaken returns the error for a temporary file that is gone after it was closed. Its code keeps
-// the content from being sent again.
-func errTaken() error {
-	return errcode.Errorf(errcode.MaybeDuplicate,
-		"the server took the temporary file away as soon as it was closed; use --inplace to write under the final name")
 }
 
 // setAttributes gives the file the time of the source, and the permissions of the file that it
@@ -187,7 +180,7 @@ func (w *writer) rename(there entry) error {
 			return err
 		}
 	}
-	old := strings.TrimSuffix(w.partial, partSuffix) + oldSuffix
+	old := upload.BackupName(w.partial)
 	err := s.Rename(w.partial, w.path)
 	switch {
 	case !w.upload.Replace:

@@ -1,7 +1,6 @@
 package sftp
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,7 +11,6 @@ import (
 	"github.com/pkg/sftp"
 
 	"godwit/storage/backend/upload"
-	"godwit/transfer/errcode"
 )
 
 // A server acknowledges a write before the bytes are on its disk, and after a power failure a file
@@ -82,9 +80,9 @@ func (a *attempt) findPartial() (upload.Found, error) {
 		// A server that syncs has a file system, where the rest can be overwritten.
 		return upload.Found{Offset: read.equal}, nil
 	case read.differs:
-		return upload.Found{}, startOver("the partial file on the server differs from the source at byte %d", read.equal)
+		return upload.Found{}, upload.StartOver("the partial file on the server differs from the source at byte %d", read.equal)
 	}
-	return upload.Found{}, startOver("the server has not synced the partial file and does not allow reading it back")
+	return upload.Found{}, upload.StartOver("the server has not synced the partial file and does not allow reading it back")
 }
 
 // findRenamed decides about an upload whose temporary file does not exist: the file was not created
@@ -97,8 +95,7 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	}
 	closed := d.Size > 0 && d.Session.Offset == d.Size
 	if there.info == nil && closed && !d.Outgoing.RepeatUnsafe {
-		return upload.Found{}, errcode.Errorf(errcode.MaybeDuplicate,
-			"the complete file was sent and is not on the server any more; the server may have processed it")
+		return upload.Found{}, upload.FileVanished()
 	}
 	if there.info == nil || there.info.Size() != d.Size || d.Replace && d.Session.Offset == 0 {
 		return upload.Found{}, nil
@@ -109,7 +106,7 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 			return upload.Found{}, err
 		}
 	}
-	return upload.Found{Answer: answerOf(d)}, nil
+	return upload.Found{Answer: upload.FileAnswer(d)}, nil
 }
 
 // findInPlace examines the destination after an attempt that may have written it. All of it is read
@@ -127,26 +124,15 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case err != nil:
 		return upload.Found{}, err
 	case read.ended && read.equal == d.Size:
-		return upload.Found{Answer: answerOf(d)}, nil
+		return upload.Found{Answer: upload.FileAnswer(d)}, nil
 	case read.ended:
 		return upload.Found{Offset: read.equal}, nil
 	case !d.Replace && (read.differs || there.info != nil):
-		return upload.Found{}, errIncomplete("the upload was interrupted, and the file on the server cannot be confirmed to be its beginning")
+		return upload.Found{}, upload.Incomplete("the upload was interrupted, and the file on the server cannot be confirmed to be its beginning")
 	case !remains && !d.Outgoing.RepeatUnsafe:
-		return upload.Found{}, errInterrupted()
+		return upload.Found{}, upload.Interrupted()
 	}
 	return upload.Found{}, nil
-}
-
-// errInterrupted returns the error of an upload in place whose file may have been taken away.
-func errInterrupted() error {
-	return errcode.Errorf(errcode.MaybeDuplicate,
-		"the upload was interrupted and its file is gone or unreadable; the server may have processed the file or a part of it")
-}
-
-// errIncomplete returns the error of an upload in place that leaves a file which may be wrong.
-func errIncomplete(cause string) error {
-	return errcode.Errorf(errcode.UploadIncomplete, "%s; the file may be incomplete: remove it, or upload again with --if-exists overwrite", cause)
 }
 
 // comparison is the result of reading a file back. If no flag is set, the server refused to read.
@@ -187,7 +173,7 @@ func (a *attempt) compare(file *sftp.File, from, to int64) (comparison, error) {
 		quick := time.Since(started) < time.Second
 		a.dog.suspend()
 		wanted := min(int64(n), to-result.equal)
-		same, err := commonPrefix(source, theirs[:wanted], ours)
+		same, err := upload.CommonPrefix(source, theirs[:wanted], ours)
 		result.equal += int64(same)
 		switch {
 		case err != nil:
@@ -205,22 +191,4 @@ func (a *attempt) compare(file *sftp.File, from, to int64) (comparison, error) {
 			theirs = make([]byte, 2*len(theirs))
 		}
 	}
-}
-
-// commonPrefix reads up to len(want) bytes from r and returns how many equal the start of want.
-func commonPrefix(r io.Reader, want, buf []byte) (n int, err error) {
-	for n < len(want) {
-		got := buf[:min(len(buf), len(want)-n)]
-		if _, err := io.ReadFull(r, got); err != nil {
-			return n, err
-		}
-		if !bytes.HasPrefix(want[n:], got) {
-			for i := 0; got[i] == want[n]; i++ {
-				n++
-			}
-			break
-		}
-		n += len(got)
-	}
-	return n, nil
 }

@@ -71,7 +71,7 @@ func (c *Client) send(ctx context.Context, d *upload.Upload, from int64, restart
 	err = within(dog.ctx, func() error { return w.run(content) })
 	if err == nil {
 		c.give(s)
-		return answerOf(d), nil
+		return upload.FileAnswer(d), nil
 	}
 	// The file is not closed after an error: to many servers a close means that it is complete.
 	c.end(s)
@@ -81,7 +81,7 @@ func (c *Client) send(ctx context.Context, d *upload.Upload, from int64, restart
 		w.delivered.Store(false)
 	}
 	if w.delivered.Load() {
-		return answerOf(d), nil
+		return upload.FileAnswer(d), nil
 	}
 	f = t.failed(ctx, err)
 	f.Unknown = w.exposed.Load()
@@ -166,7 +166,7 @@ func (w *writer) open() (err error) {
 		return optional(err)
 	}
 	if w.created.Size() < w.from {
-		return startOver("the server has emptied the partial file")
+		return upload.StartOver("the server has emptied the partial file")
 	}
 	if perm := w.created.Mode().Perm(); w.from == 0 && perm != 0 && !w.keepMode {
 		// The partial file is as private as the source.
@@ -210,7 +210,7 @@ func (w *writer) openInPlace(flags int) error {
 		return err
 	}
 	if compared && there.missing {
-		return errInterrupted()
+		return upload.Interrupted()
 	}
 	w.keepMode = d.Replace && !there.missing
 	exclusive := w.from == 0 && !own && !d.Replace
@@ -245,7 +245,7 @@ func (w *writer) explainOpen(refusal error) error {
 	if w.from == 0 {
 		switch {
 		case w.restart:
-			return errIncomplete("the upload was interrupted, and the server does not open its file again")
+			return upload.Incomplete("the upload was interrupted, and the server does not open its file again")
 		case w.inPlace():
 			return refusal
 		}
@@ -253,7 +253,7 @@ func (w *writer) explainOpen(refusal error) error {
 			return cmp.Or(err, refusal)
 		}
 	}
-	return startOver("the server does not open the partial file again")
+	return upload.StartOver("the server does not open the partial file again")
 }
 
 // write writes the rest of the content.
@@ -285,7 +285,7 @@ func (w *writer) explainWrite(refusal error) error {
 	}
 	err := w.rewrite(w.dog.ctx, w.file, w.from-1)
 	if isRefusal(err) {
-		return startOver("the server does not resume a partial file")
+		return upload.StartOver("the server does not resume a partial file")
 	}
 	return cmp.Or(err, refusal)
 }

@@ -2,15 +2,12 @@ package sftp
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/url"
 	"path"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/pkg/sftp"
 
@@ -19,24 +16,10 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
-// An upload writes a temporary file beside the destination and renames it when it is complete. The
-// URL of that file is the session. An upload in place writes the destination itself and has no
-// session URL, so nothing ever discards the destination.
-//
 // Only open, write and close are required of a server. Every other request may be refused.
-
-const (
-	// partSuffix ends the name of a temporary file. oldSuffix, which is shorter, ends the name of
-	// a file that is moved aside to be replaced.
-	partSuffix = ".godwit-part"
-	oldSuffix  = ".godwit-old"
-	// maxName is the limit for a file name, in bytes.
-	maxName = 255
-)
 
 // Probe returns the only protocol of sftp:// URLs.
 func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
@@ -86,22 +69,7 @@ func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Open
 	if err != nil {
 		return upload.Opened{}, t.failed(ctx, err)
 	}
-	folder, name := path.Split(u.Path)
-	grows := url.URL{Scheme: u.Scheme, Host: u.Host, Path: folder + partialName(name)}
-	return upload.Opened{Session: remote.Session{URL: grows.String()}}, nil
-}
-
-func partialName(name string) string {
-	end := "." + strings.ToLower(rand.Text()[:12]) + partSuffix
-	for len(name) > maxName-len(".")-len(end) {
-		_, last := utf8.DecodeLastRuneInString(name)
-		name = name[:len(name)-last]
-	}
-	return "." + name + end
-}
-
-func answerOf(d *upload.Upload) *upload.Answer {
-	return &upload.Answer{Shown: remote.Response{ActualURL: locator.RedactURL(d.URL)}}
+	return upload.Opened{Session: remote.Session{URL: upload.PartialURL(u)}}, nil
 }
 
 // Discard removes the temporary file of an upload.
@@ -277,9 +245,4 @@ func (t *target) failed(ctx context.Context, err error) *upload.Failure {
 	e := network.Describe(ctx, err, t.host)
 	e.Op = "send"
 	return &upload.Failure{Err: e}
-}
-
-// startOver returns the error that makes an upload start again with a new temporary file.
-func startOver(format string, args ...any) error {
-	return &errcode.Error{Code: errcode.SessionLost, Message: fmt.Sprintf(format, args...)}
 }
