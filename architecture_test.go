@@ -13,6 +13,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -111,7 +112,7 @@ func mayImport(from, to string) bool {
 		return true
 	}
 	return slices.ContainsFunc(layers[folder], func(pattern string) bool {
-		root, rest, _ := strings.Cut(pattern, "/")
+		root, rest := path.Dir(pattern), path.Base(pattern)
 		return to == pattern || rest == "..." && under(to, root) || rest == "*" && strings.HasPrefix(to, root+"/")
 	})
 }

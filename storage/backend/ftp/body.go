@@ -28,6 +28,8 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
+	// undescribed is the reply 550 with which the server has refused to describe the file, or nil.
+	undescribed error
 	// data is nil if no content was requested; ended: it is closed.
 	data  *ftp.Response
 	ended bool
@@ -48,8 +50,11 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	}
 	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
 	// with 550 for files that they send.
-	if info == fileserver.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable && req.Size >= 0 {
-		return nil, refusal
+	if info == fileserver.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable {
+		if req.Size >= 0 {
+			return nil, refusal
+		}
+		b.undescribed = refusal
 	}
 	r, e := info.Answer(req)
 	if e != nil {

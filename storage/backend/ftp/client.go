@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/textproto"
 	"net/url"
 	"strings"
@@ -48,17 +49,34 @@ func New(config network.Config) *Client {
 	}
 }
 
-// Stat implements [backend.Backend].
+// Stat implements [backend.Backend]. Some servers send files that they refuse to describe. Stat
+// reports such a file as missing, although Open would succeed.
 func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
-	return backend.StatByHead(ctx, c, at)
+	req := at.Request()
+	req.Method = http.MethodHead
+	b, r, err := c.openBody(ctx, req)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	_ = r.Body.Close() // the body is empty
+	if b.undescribed != nil {
+		return backend.Info{}, refused(b.undescribed)
+	}
+	return r.Info(), nil
 }
 
 // Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading
 // the body, which the caller closes.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	_, r, err := c.openBody(ctx, req)
+	return r, err
+}
+
+// openBody is Open, and also returns the stream behind the body.
+func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *backend.Response, error) {
 	u, err := url.Parse(req.URL)
 	if err != nil || c.transports[u.Scheme] == nil {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is no ftp:// or ftps:// URL")
+		return nil, nil, errcode.Errorf(errcode.URLInvalid, "this is no ftp:// or ftps:// URL")
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
@@ -67,13 +85,13 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 		b, r, err = c.find(soon, req, u, false)
 	}
 	if err != nil {
-		return nil, network.Describe(soon, err, u.Host)
+		return nil, nil, network.Describe(soon, err, u.Host)
 	}
 	b.ctx = ctx
 	if e := b.info.Deliver(ctx, c.transports[u.Scheme], u.Host, req, r, b); e != nil {
-		return nil, e
+		return nil, nil, e
 	}
-	return r, nil
+	return b, r, nil
 }
 
 // find opens a file; without restart, at its first byte. A connection that was kept may have ended

@@ -1,7 +1,6 @@
 package ftp_test
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -11,15 +10,13 @@ import (
 	"fmt"
 	"math/big"
 	"net"
-	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"godwit/storage/backend/webtest"
+	"godwit/storage/backend/backendtest"
 	"godwit/transfer/remote"
 )
 
@@ -63,7 +60,7 @@ func TestServers(t *testing.T) {
 }
 
 func vsftpd(t *testing.T, dir, more string) (addr string) {
-	return serve(t, "vsftpd", func(port string) []string {
+	return backendtest.Serve(t, "vsftpd", func(port string) []string {
 		return []string{write0(t, fmt.Sprintf(`listen=YES
 background=NO
 listen_address=127.0.0.1
@@ -89,7 +86,7 @@ func proftpd(t *testing.T, dir, more string) (addr string) {
 	}
 	// The password is that of the site.
 	users := write0(t, fmt.Sprintf("bob:%s:%s:%s::%s:/bin/sh\n", sesame, us.Uid, us.Gid, dir))
-	return serve(t, "proftpd", func(port string) []string {
+	return backendtest.Serve(t, "proftpd", func(port string) []string {
 		return []string{"-n", "-c", write0(t, fmt.Sprintf(`%[4]s
 ServerType standalone
 DefaultServer on
@@ -117,52 +114,6 @@ func write0(t *testing.T, text string) (path string) {
 	path = filepath.Join(t.TempDir(), "conf")
 	write(t, path, []byte(text))
 	return path
-}
-
-// serve runs a server until the test ends.
-func serve(t *testing.T, program string, args func(port string) []string) (addr string) {
-	t.Helper()
-	path, err := exec.LookPath(program)
-	if err != nil {
-		webtest.Missing(t, err)
-	}
-	addr = webtest.FreeAddress()
-	cmd := exec.CommandContext(t.Context(), path, args(strings.TrimPrefix(addr, "127.0.0.1:"))...)
-	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() {
-		_ = cmd.Wait()
-		close(ended)
-	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Signal(os.Interrupt)
-		_ = cmd.Process.Kill()
-		<-ended
-	})
-	again := time.NewTicker(10 * time.Millisecond)
-	defer again.Stop()
-	for {
-		if c, err := net.Dial("tcp", addr); err == nil {
-			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
-			_, _ = bufio.NewReader(c).ReadString('\n')
-			_ = c.Close()
-			return addr
-		}
-		select {
-		case <-ended:
-			text, _ := os.ReadFile(log.Name())
-			t.Fatalf("%s ended: %s", program, text)
-		case <-again.C:
-		}
-	}
 }
 
 // newCertificate writes one for this machine, with its key, to tls.pem.

@@ -55,6 +55,10 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 		first.ifRange = true
 		r, e = c.follow(ctx, &req, first)
 	}
+	if e != nil && errors.Is(e.Err, errEmpty) && req.Offset == 0 {
+		req.Whole = true // no range of an empty file is satisfiable
+		r, e = c.follow(ctx, &req, first)
+	}
 	if e != nil {
 		return nil, e
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -19,6 +20,9 @@ func hasContent(status int) bool {
 	return status/100 == 2
 }
 
+// errEmpty is the cause of a refused range if the content has no bytes.
+var errEmpty = errors.New("the content is empty")
+
 // refused is the error of an answer that delivers no content for a request.
 func refused(req *backend.Request, a *answer) *errcode.Error {
 	e := answers.Refusal(a.status, a.header, a.now)
@@ -27,6 +31,9 @@ func refused(req *backend.Request, a *answer) *errcode.Error {
 		e.Message = fmt.Sprintf("the server has nothing at byte %d", req.Offset)
 		if r, ok := parseContentRange(a.header.Get("Content-Range")); ok && r.Total >= 0 {
 			e.Message += fmt.Sprintf(": it has %d bytes", r.Total)
+			if r.Total == 0 {
+				e.Err = errEmpty
+			}
 		}
 	}
 	return e

@@ -67,12 +67,13 @@ func (f *Fake) getObject(req *request) (answer, *failure) {
 		a.header.Set("X-Amz-Checksum-Type", "FULL_OBJECT")
 	}
 	if from, ok := strings.CutPrefix(f.condition(req, "Range"), "bytes="); ok {
-		offset, err := strconv.ParseInt(strings.TrimSuffix(from, "-"), 10, 64)
-		if err != nil || offset >= o.size {
+		offset, last := int64(0), o.size-1
+		if n, _ := fmt.Sscanf(from, "%d-%d", &offset, &last); n == 0 || offset >= o.size {
 			return answer{}, &failure{http.StatusRequestedRangeNotSatisfiable, "InvalidRange"}
 		}
-		a.status, a.body = http.StatusPartialContent, o.body[offset:]
-		a.header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", offset, o.size-1, o.size))
+		last = min(last, o.size-1)
+		a.status, a.body = http.StatusPartialContent, o.body[offset:last+1]
+		a.header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", offset, last, o.size))
 	}
 	a.header.Set("Content-Length", strconv.Itoa(len(a.body)))
 	return a, nil

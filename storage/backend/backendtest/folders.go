@@ -1,0 +1,118 @@
+package backendtest
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"godwit/storage/backend"
+)
+
+// tree has names whose byte order differs from the order of a walk that sorts each folder by name,
+// and from the order of a locale.
+var tree = []string{"B", "a-b", "a.b", "a/b", "a/c/d", "a0", "b/a", "empty"}
+
+func (p Place) testLister(t *testing.T) {
+	files := slices.Clone(tree)
+	for _, name := range oddNames {
+		files = append(files, "odd/"+name)
+	}
+	slices.Sort(files)
+	var top []string
+	for _, name := range files {
+		p.Files.Put(t, "list/"+name, listedContent(name), longAgo)
+		if folder, _, nested := strings.Cut(name, "/"); nested {
+			name = folder + "/"
+		}
+		top = append(top, name)
+	}
+	p.Files.Put(t, "list-outside", nil, longAgo)
+	for recursive, all := range map[bool][]string{true: files, false: slices.Compact(top)} {
+		for _, after := range []string{"", "a", "a.b", "a/", "a/b", "a/c", "odd/a+b", "zz"} {
+			want := slices.DeleteFunc(slices.Clone(all), func(path string) bool { return path <= after })
+			opts := backend.ListOptions{Recursive: recursive, After: after}
+			if got := p.list(t, opts); !slices.Equal(got, want) {
+				t.Errorf("List(%+v):\n got %q\nwant %q", opts, got, want)
+			}
+		}
+	}
+
+	lister := p.Backend.(backend.Lister)
+	for range lister.List(t.Context(), p.at("list/"), backend.ListOptions{Recursive: true}) {
+		break // the backend must remain usable
+	}
+	p.stat(t, "list/B")
+	if p.Relay != nil {
+		p.checkCutListings(t, files)
+	}
+}
+
+func listedContent(name string) []byte {
+	if name == "empty" {
+		return nil
+	}
+	return []byte(name)
+}
+
+// list returns the paths of a listing, and checks what else the entries say.
+func (p Place) list(t *testing.T, opts backend.ListOptions) (paths []string) {
+	t.Helper()
+	for info, err := range p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), opts) {
+		must(t, err)
+		wrongSize := !info.Dir && info.Size >= 0 && info.Size != int64(len(listedContent(info.Path)))
+		if wrongSize || info.Dir != strings.HasSuffix(info.Path, "/") {
+			t.Errorf("List(%+v) yields %+v", opts, info)
+		}
+		paths = append(paths, info.Path)
+	}
+	return paths
+}
+
+// checkCutListings checks that a listing is complete or ends with an error.
+func (p Place) checkCutListings(t *testing.T, want []string) {
+	for _, budget := range []int64{100, 700, 1500, 2500, 4000} {
+		var got []string
+		var failure error
+		p.Relay.CutAfter(budget)
+		for info, err := range p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), backend.ListOptions{Recursive: true}) {
+			if failure = err; err != nil {
+				break
+			}
+			got = append(got, info.Path)
+		}
+		p.Relay.CutAfter(-1)
+		if len(got) > len(want) || !slices.Equal(got, want[:len(got)]) || failure == nil && len(got) < len(want) {
+			t.Errorf("cut after %d bytes: %q, %v", budget, got, failure)
+		}
+	}
+}
+
+func (p Place) testRemover(t *testing.T) {
+	remover := p.Backend.(backend.Remover)
+	const kept = "remove/folder/kept"
+	p.Files.Put(t, kept, []byte(kept), longAgo)
+	// These files match if a name is taken for a pattern or decoded twice.
+	bystanders := []string{"remove/a", "remove/A", "remove/a b"}
+	for _, name := range bystanders {
+		p.Files.Put(t, name, []byte(name), longAgo)
+	}
+	for _, name := range oddNames {
+		name = "remove/" + name
+		p.Files.Put(t, name, []byte(name), longAgo)
+		if err := remover.Remove(t.Context(), p.at(name)); err != nil {
+			t.Errorf("Remove(%q): %v", name, err)
+		}
+		p.expectNoFile(t, name)
+	}
+	for _, name := range []string{"remove/missing", "remove/missing/file"} {
+		if err := remover.Remove(t.Context(), p.at(name)); err != nil {
+			t.Errorf("Remove(%q): %v", name, err)
+		}
+	}
+	for _, folder := range []string{"remove/folder", "remove/folder/"} {
+		_ = remover.Remove(t.Context(), p.at(folder)) // an error, or a missing key in S3
+	}
+	for _, name := range append(bystanders, kept) {
+		p.expectFile(t, name, []byte(name))
+	}
+}

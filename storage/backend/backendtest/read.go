@@ -1,0 +1,164 @@
+package backendtest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"testing"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// cutCases is the number of reads and of writes that are cut.
+const cutCases = 8
+
+// coded returns err, which the contract requires to be an *errcode.Error.
+func coded(t *testing.T, err error) *errcode.Error {
+	t.Helper()
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok || e.Code == errcode.Internal {
+		t.Fatalf("got %v (%T), want an error with a code", err, err)
+	}
+	return e
+}
+
+func isMissing(e *errcode.Error) bool {
+	return e.Code == errcode.SourceMissing || e.Status == http.StatusNotFound
+}
+
+func (p Place) testStat(t *testing.T) {
+	_, keepsTimes := p.Files.(Folder)
+	for _, size := range sizes {
+		name, want := fmt.Sprint("stat/", size), noise(1, size)
+		p.Files.Put(t, name, want, longAgo)
+		info := p.stat(t, name)
+		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() || keepsTimes && !info.ModTime.Equal(longAgo) {
+			t.Errorf("Stat(%q) = %+v", name, info)
+		}
+		r, got, err := p.read(t, p.at(name).Request())
+		if err != nil || !bytes.Equal(got, want) {
+			t.Fatalf("Open(%q): %d bytes, %v", name, len(got), err)
+		}
+		if r.Size != info.Size || r.Offset != 0 || !r.Validator.Strong() || !r.Validator.Same(info.Validator) {
+			t.Errorf("Open(%q) = %+v, but Stat = %+v", name, r, info)
+		}
+	}
+}
+
+func (p Place) testMissing(t *testing.T) {
+	p.Files.Put(t, "missing/other", []byte("x"), longAgo)
+	for _, name := range []string{"missing/file", "missing/folder/file"} {
+		if _, err := p.Backend.Stat(t.Context(), p.at(name)); !isMissing(coded(t, err)) {
+			t.Errorf("Stat(%q): %v", name, err)
+		}
+		if _, _, err := p.read(t, p.at(name).Request()); !isMissing(coded(t, err)) {
+			t.Errorf("Open(%q): %v", name, err)
+		}
+	}
+}
+
+func (p Place) testRanges(t *testing.T) {
+	for _, size := range []int64{5000, 600_001} {
+		name, want := fmt.Sprint("ranges/", size), noise(2, int(size))
+		p.Files.Put(t, name, want, longAgo)
+		info := p.stat(t, name)
+		for _, c := range [][2]int64{{0, 1}, {0, size}, {1, size - 2}, {size - 1, 1}, {size / 2, size}, {size / 3, content.UnknownSize}} {
+			offset, length, end := c[0], c[1], size
+			if length >= 0 {
+				end = min(size, offset+length)
+			}
+			r, got, err := p.read(t, p.rangeOf(name, info, offset, length))
+			if err != nil || !bytes.Equal(got, want[offset:end]) {
+				t.Fatalf("%d bytes at %d of %d: got %d bytes, %v", length, offset, size, len(got), err)
+			}
+			if r.Offset != offset || r.Size != size || !r.Ranges {
+				t.Errorf("%d bytes at %d of %d: %+v", length, offset, size, r)
+			}
+		}
+	}
+}
+
+func (p Place) testNames(t *testing.T) {
+	for _, name := range oddNames {
+		name = "names/" + name + "/" + name
+		p.Files.Put(t, name, []byte(name), longAgo)
+		if info := p.stat(t, name); info.Size != int64(len(name)) {
+			t.Errorf("Stat(%q) = %+v", name, info)
+		}
+		if _, got, err := p.read(t, p.at(name).Request()); err != nil || string(got) != name {
+			t.Errorf("Open(%q): %q, %v", name, got, err)
+		}
+	}
+}
+
+// testChanged replaces a file between two ranges.
+func (p Place) testChanged(t *testing.T) {
+	const size = 300_000
+	for name, next := range map[string]struct {
+		size     int
+		modified time.Time
+	}{
+		"changed/newer":      {size, longAgo.Add(time.Second)},
+		"changed/older":      {size, longAgo.Add(-time.Second)},
+		"changed/longer":     {size + 1, longAgo},
+		"changed/shorter":    {size - 1, longAgo},
+		"changed/very short": {10, longAgo.Add(time.Second)},
+		"changed/empty":      {0, longAgo.Add(time.Second)},
+	} {
+		p.Files.Put(t, name, noise(3, size), longAgo)
+		first := p.at(name).Request()
+		first.Length = size / 2
+		r, _, err := p.read(t, first)
+		must(t, err)
+		p.Files.Put(t, name, noise(4, next.size), next.modified)
+		second, got, err := p.read(t, p.rangeOf(name, r.Info(), size/2, size/2))
+		if err == nil {
+			// An HTTP server may send the whole new version, which is then labeled as that.
+			if second.Offset != 0 || second.Size == r.Size && second.Validator.Same(r.Validator) {
+				t.Errorf("%s: %d bytes of the new version were delivered as a range of the old one", name, len(got))
+			}
+		} else if code := coded(t, err).Code; len(got) > 0 || code != errcode.SourceChanged && code != errcode.OtherCopy && code != errcode.Range {
+			t.Errorf("%s: %d bytes, %v", name, len(got), err)
+		}
+	}
+}
+
+// testCutReads cuts the connections after any number of bytes. A read may overcome that or fail, but
+// must not deliver other bytes or end early, and the rest must be readable afterwards.
+func (p Place) testCutReads(t *testing.T) {
+	const name, size = "cut/read", 400_000
+	want := noise(5, size)
+	p.Files.Put(t, name, want, longAgo)
+	info, random, failures := p.stat(t, name), rand.New(rand.NewPCG(1, 1)), 0
+	for n := range cutCases {
+		offset := random.Int64N(size) * int64(n%2)
+		budget := []int64{random.Int64N(600), random.Int64N(size - offset), size - offset - 1, size - offset + random.Int64N(600)}[n/2%4]
+		p.Relay.CutAfter(budget)
+		_, got, err := p.read(t, p.rangeOf(name, info, offset, size-offset))
+		p.Relay.CutAfter(-1)
+		if !bytes.HasPrefix(want[offset:], got) {
+			t.Fatalf("cut after %d bytes: the %d bytes at %d are wrong", budget, len(got), offset)
+		}
+		if offset += int64(len(got)); err == nil && offset != size {
+			t.Fatalf("cut after %d bytes: the body ends at %d without an error", budget, offset)
+		}
+		if err == nil {
+			continue
+		}
+		failures++
+		if e := coded(t, err); isMissing(e) || e.Code == errcode.SourceChanged {
+			t.Errorf("cut after %d bytes is reported as %v", budget, e)
+		}
+		offset = min(offset, size-1)
+		if _, got, err = p.read(t, p.rangeOf(name, info, offset, size-offset)); err != nil || !bytes.Equal(got, want[offset:]) {
+			t.Fatalf("cut after %d bytes: resuming at %d gives %d bytes, %v", budget, offset, len(got), err)
+		}
+	}
+	if failures == 0 {
+		t.Error("no read failed: the backend does not connect through the relay")
+	}
+}

@@ -1,0 +1,174 @@
+// Package backendtest checks that a backend keeps the contract of package backend, and starts real
+// servers to check it against.
+//
+// [Run] injects the faults that work with any server: connections that are cut at any byte, and
+// content that changes between two ranges. Faults that need a dishonest server, such as wrong or
+// missing sizes and refused optional requests, are injected by the property test in chaos/protocols,
+// which runs whole transfers.
+package backendtest
+
+import (
+	"bytes"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/locator"
+)
+
+// Place is a backend together with an empty folder on its server.
+type Place struct {
+	Backend backend.Backend
+	// Root is the folder. Its URL ends in a slash.
+	Root backend.Location
+	// Files reaches the same folder without the backend.
+	Files Files
+	// Relay carries all connections of the backend. It is nil if the backend has no connections.
+	Relay *Relay
+	// ReadOnly and NoListing describe a server that lacks what the backend could do.
+	ReadOnly, NoListing bool
+}
+
+// Files reads and writes the files of a Place. Names are relative, with slashes and without escapes.
+type Files interface {
+	// Put creates or replaces a file. A store that sets times itself ignores the modification time.
+	Put(t *testing.T, name string, content []byte, modified time.Time)
+	// Get returns the content of a file, and false if there is no such file.
+	Get(t *testing.T, name string) ([]byte, bool)
+}
+
+// Run runs the checks for Stat and Open, and for each optional interface of the backend.
+func Run(t *testing.T, p Place) {
+	t.Run("Stat", p.testStat)
+	t.Run("Missing", p.testMissing)
+	t.Run("Ranges", p.testRanges)
+	t.Run("Names", p.testNames)
+	t.Run("Changed", p.testChanged)
+	if p.Relay != nil {
+		t.Run("CutReads", p.testCutReads)
+	}
+	if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
+		t.Run("Lister", p.testLister)
+	}
+	if p.ReadOnly {
+		return
+	}
+	if _, ok := p.Backend.(backend.PartWriter); ok {
+		t.Run("PartWriter", p.testPartWriter)
+	}
+	if _, ok := p.Backend.(backend.StreamWriter); ok {
+		t.Run("StreamWriter", p.testStreamWriter)
+		t.Run("Discard", p.testDiscard)
+		if p.Relay != nil {
+			t.Run("CutWrites", p.testCutWrites)
+		}
+	}
+	if _, ok := p.Backend.(backend.Remover); ok {
+		t.Run("Remover", p.testRemover)
+	}
+}
+
+// sizes include an empty file, and both sides of the size up to which files are read at once.
+var sizes = []int{0, 1, 5000, 256 << 10, 256<<10 + 1, 600_001}
+
+// oddNames are valid on every server, and mean something else in a URL, a shell or a listing.
+var oddNames = []string{
+	"with space", "two  spaces", "100%", "%41", "a+b", "a#b", "a?b=c&d", "a;b", "a:b", "-rf", "a'b\"c", "<a>", "[a]*", "a -> b", "~a", "größe-日本",
+}
+
+// longAgo is old enough for a modification time to identify a version.
+var longAgo = time.Date(2020, 1, 2, 3, 4, 5, 0, time.UTC)
+
+// noise returns content that differs for each seed.
+func noise(seed byte, size int) []byte {
+	b := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{seed}).Read(b) // never fails
+	return b
+}
+
+func (p Place) at(name string) backend.Location {
+	at := p.Root
+	at.URL = locator.BelowURL(at.URL, name)
+	return at
+}
+
+// rangeOf requests a range of the version that info describes.
+func (p Place) rangeOf(name string, info backend.Info, offset, length int64) backend.Request {
+	req := p.at(name).Request()
+	req.Offset, req.Length, req.Validator, req.Size = offset, length, info.Validator, info.Size
+	return req
+}
+
+func (p Place) stat(t *testing.T, name string) backend.Info {
+	t.Helper()
+	info, err := p.Backend.Stat(t.Context(), p.at(name))
+	if err != nil {
+		t.Fatalf("Stat(%q): %v", name, err)
+	}
+	return info
+}
+
+// read returns a response and the bytes that its body delivers. The response is nil if Open fails.
+func (p Place) read(t *testing.T, req backend.Request) (*backend.Response, []byte, error) {
+	t.Helper()
+	r, err := p.Backend.Open(t.Context(), req)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = r.Body.Close() }()
+	got, err := io.ReadAll(r.Body)
+	if err == nil && r.Length != content.UnknownSize && r.Length != int64(len(got)) {
+		t.Errorf("%s: the body ends after %d of %d bytes without an error", req.URL, len(got), r.Length)
+	}
+	return r, got, err
+}
+
+// expectFile checks the content of a file without using the backend.
+func (p Place) expectFile(t *testing.T, name string, want []byte) {
+	t.Helper()
+	if got, exists := p.Files.Get(t, name); !exists || !bytes.Equal(got, want) {
+		t.Errorf("%q: exists = %v, with %d bytes that are not the %d expected ones", name, exists, len(got), len(want))
+	}
+}
+
+func (p Place) expectNoFile(t *testing.T, name string) {
+	t.Helper()
+	if got, exists := p.Files.Get(t, name); exists {
+		t.Errorf("%q exists, with %d bytes", name, len(got))
+	}
+}
+
+// Folder is the [Files] of a server that serves a local folder.
+type Folder string
+
+// Put implements [Files].
+func (f Folder) Put(t *testing.T, name string, content []byte, modified time.Time) {
+	t.Helper()
+	path := filepath.Join(string(f), name)
+	must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	must(t, os.WriteFile(path, content, 0o644))
+	must(t, os.Chtimes(path, modified, modified))
+}
+
+// Get implements [Files].
+func (f Folder) Get(t *testing.T, name string) ([]byte, bool) {
+	t.Helper()
+	got, err := os.ReadFile(filepath.Join(string(f), name))
+	if os.IsNotExist(err) {
+		return nil, false
+	}
+	must(t, err)
+	return got, true
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

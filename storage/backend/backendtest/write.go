@@ -1,0 +1,210 @@
+package backendtest
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"path"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/objects"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// testPartWriter checks that Parts writes the files that the backend reads. Package storagetest
+// has the full contract of the store.
+func (p Place) testPartWriter(t *testing.T) {
+	ctx, store := t.Context(), p.Backend.(backend.PartWriter).Parts()
+	for i, name := range oddNames {
+		name, want := "parts/"+name, noise(6, i)
+		options := storage.CompleteOptions{Token: "put", Size: int64(i), CRC64: crc64nvme.Checksum(want)}
+		_, err := store.Put(ctx, objects.Name(p.at(name).URL), want, options)
+		must(t, err)
+		p.expectFile(t, name, want)
+	}
+
+	const name = "parts/in reverse"
+	partSize := max(store.Limits().MinPart, 1000)
+	want := noise(7, int(partSize)+100)
+	size := int64(len(want))
+	up, err := store.Begin(ctx, objects.Name(p.at(name).URL), storage.BeginOptions{Token: "parts", Size: size})
+	must(t, err)
+	parts := make([]storage.Part, 2)
+	for _, i := range []int{1, 0} {
+		offset := int64(i) * partSize
+		w, err := store.OpenPart(ctx, up, i+1, offset, min(partSize, size-offset))
+		must(t, err)
+		_, err = w.ReadFrom(bytes.NewReader(want[offset:]))
+		must(t, err)
+		parts[i], err = w.Commit(ctx)
+		must(t, err)
+	}
+	p.expectNoFile(t, name)
+	_, err = store.Complete(ctx, up, parts, storage.CompleteOptions{Token: "parts", Size: size, CRC64: crc64nvme.Checksum(want)})
+	must(t, err)
+	if _, got, err := p.read(t, p.at(name).Request()); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("read %d of %d bytes, %v", len(got), size, err)
+	}
+}
+
+// sending calls a StreamWriter in the order in which the engine does.
+type sending struct {
+	backend.StreamWriter
+	upload.Upload
+}
+
+func (p Place) sending(name string, content []byte) *sending {
+	at := p.at(name)
+	return &sending{p.Backend.(backend.StreamWriter), upload.Upload{
+		URL: at.URL, Headers: at.Headers, Network: at.Network, Method: http.MethodPut, Name: path.Base(name), Size: int64(len(content)),
+		Open: func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+			return io.NopCloser(bytes.NewReader(content[offset : offset+length])), nil
+		},
+	}}
+}
+
+// prepare chooses the protocol and opens or finds the session. It returns a response if the server
+// has everything.
+func (s *sending) prepare(ctx context.Context) (*upload.Answer, *upload.Failure) {
+	if s.Session.Protocol == "" {
+		choice, f := s.Probe(ctx, &s.Upload)
+		if f != nil {
+			return nil, f
+		}
+		s.Session.Protocol = choice.Protocol
+	}
+	if s.Session.URL != "" {
+		found, f := s.FindSession(ctx, &s.Upload)
+		if f == nil {
+			s.Session.Offset = found.Offset
+		}
+		return found.Answer, f
+	}
+	if !s.Session.Protocol.HasSession() {
+		return nil, nil
+	}
+	opened, f := s.OpenSession(ctx, &s.Upload)
+	if f == nil {
+		opened.Protocol = s.Session.Protocol
+		s.Session = opened.Session
+	}
+	return opened.Answer, f
+}
+
+// attempt continues the upload until it is complete or fails.
+func (s *sending) attempt(ctx context.Context) *errcode.Error {
+	answer, f := s.prepare(ctx)
+	if answer == nil && f == nil {
+		var mu sync.Mutex // guards the session
+		u := s.Upload
+		confirm := func(offset int64, synced bool) {
+			mu.Lock()
+			defer mu.Unlock()
+			if s.Session.Offset = max(s.Session.Offset, offset); synced {
+				s.Session.Synced = max(s.Session.Synced, offset)
+			}
+		}
+		_, f = s.Send(ctx, &u, u.Session.Offset, upload.Progress{
+			Confirmed: func(offset int64, _ time.Time) { confirm(offset, false) },
+			Synced:    func(offset int64) { confirm(offset, true) },
+			PartSent:  func(remote.SessionPart) {},
+		})
+	}
+	if f == nil {
+		return nil
+	}
+	if f.Lost {
+		s.Session = remote.Session{Protocol: s.Session.Protocol}
+	}
+	return f.Err
+}
+
+func (p Place) testStreamWriter(t *testing.T) {
+	files := map[string][]byte{}
+	for _, size := range sizes {
+		files[fmt.Sprint("stream/new folder/", size)] = noise(8, size)
+	}
+	for _, name := range oddNames {
+		files["stream/"+name] = []byte(name)
+	}
+	for name, want := range files {
+		if e := p.sending(name, want).attempt(t.Context()); e != nil {
+			t.Fatalf("%q: %v", name, e)
+		}
+		p.expectFile(t, name, want)
+	}
+
+	const name = "stream/exists"
+	p.Files.Put(t, name, []byte("the old content"), longAgo)
+	if locator.SchemeOf(p.Root.URL).ServesFiles() {
+		if e := p.sending(name, []byte("new")).attempt(t.Context()); e == nil || e.Code != errcode.DestExists {
+			t.Errorf("writing over a file without Replace: %v", e)
+		}
+		p.expectFile(t, name, []byte("the old content"))
+	}
+	s := p.sending(name, []byte("new"))
+	s.Replace = true
+	if e := s.attempt(t.Context()); e != nil {
+		t.Fatal(e)
+	}
+	p.expectFile(t, name, []byte("new"))
+}
+
+func (p Place) testDiscard(t *testing.T) {
+	const name = "discard/file"
+	s := p.sending(name, noise(9, 1000))
+	if _, f := s.prepare(t.Context()); f != nil {
+		t.Fatal(f.Err)
+	}
+	p.expectNoFile(t, name)
+	for n := 0; n < 2 && s.Session.URL != ""; n++ {
+		if e := s.Discard(t.Context(), &s.Upload, s.Session.URL); e != nil {
+			t.Errorf("call %d of Discard: %v", n+1, e)
+		}
+	}
+	p.expectNoFile(t, name)
+}
+
+// testCutWrites cuts the connections after any number of bytes. The file must be absent or whole
+// afterwards, and whole once the upload was resumed.
+func (p Place) testCutWrites(t *testing.T) {
+	const size = 400_000
+	want, random, failures := noise(10, size), rand.New(rand.NewPCG(1, 2)), 0
+	for n := range cutCases {
+		name := fmt.Sprint("cut/write ", n)
+		s := p.sending(name, want)
+		budget := []int64{random.Int64N(1500), random.Int64N(size), size - 1, size + random.Int64N(3000)}[n%4]
+		p.Relay.CutAfter(budget)
+		e := s.attempt(t.Context())
+		p.Relay.CutAfter(-1)
+		if got, exists := p.Files.Get(t, name); exists && !bytes.Equal(got, want) {
+			t.Fatalf("cut after %d bytes: %d other bytes are published", budget, len(got))
+		}
+		if e != nil {
+			failures++
+		}
+		// A lost session costs one attempt.
+		for retries := 0; e != nil && retries < 3; retries++ {
+			e = s.attempt(t.Context())
+		}
+		if e != nil {
+			t.Fatalf("cut after %d bytes: resuming fails: %v", budget, e)
+		}
+		p.expectFile(t, name, want)
+	}
+	if failures == 0 {
+		t.Error("no write failed: the backend does not connect through the relay")
+	}
+}

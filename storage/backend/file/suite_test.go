@@ -1,0 +1,46 @@
+package file_test
+
+import (
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/file"
+	"godwit/storage/dir"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+func newPlace(t *testing.T) backendtest.Place {
+	folder := t.TempDir()
+	files, err := dir.OpenObjects(dir.Config{Roots: []string{folder}, Buffers: storage.NewBufferPool(8 << 20)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return backendtest.Place{Backend: file.New(files), Root: backend.Location{URL: locator.FileURL(folder) + "/"}, Files: backendtest.Folder(folder)}
+}
+
+func TestSuite(t *testing.T) { backendtest.Run(t, newPlace(t)) }
+
+func TestFileWrittenWhileItIsRead(t *testing.T) {
+	p := newPlace(t)
+	p.Files.Put(t, "f", []byte("old old"), time.Unix(1, 0))
+	r, err := p.Backend.Open(t.Context(), backend.Location{URL: p.Root.URL + "f"}.Request())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
+	if _, err := io.ReadFull(r.Body, make([]byte, 3)); err != nil {
+		t.Fatal(err)
+	}
+	p.Files.Put(t, "f", []byte("new new"), time.Unix(2, 0))
+	for range 2 { // the error is not followed by io.EOF
+		if rest, err := io.ReadAll(r.Body); len(rest) > 0 || !errors.Is(err, &errcode.Error{Code: errcode.SourceChanged}) {
+			t.Errorf("read %q, %v", rest, err)
+		}
+	}
+}

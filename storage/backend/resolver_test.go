@@ -1,0 +1,47 @@
+package backend_test
+
+import (
+	"errors"
+	"testing"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+type client struct {
+	backend.Backend
+	closed int
+}
+
+func (c *client) Close() { c.closed++ }
+
+func TestResolver(t *testing.T) {
+	web, files := &client{}, &client{}
+	r := &backend.Resolver{Rules: func(url string) *errcode.Error {
+		if url == "file:///private" {
+			return errcode.Errorf(errcode.PathDenied, "denied")
+		}
+		return nil
+	}}
+	r.RegisterClient(web, "http", "https")
+	r.Register(backend.Fixed(files), "file")
+	for _, tc := range []struct {
+		at   backend.Location
+		want backend.Backend
+		code errcode.Code
+	}{
+		{at: backend.Location{URL: "https://origin.example/file://"}, want: web},
+		{at: backend.Location{URL: "file:///public"}, want: files},
+		{at: backend.Location{URL: "file:///private"}, code: errcode.PathDenied},
+		{at: backend.Location{URL: "file:///private", Admitted: true}, want: files},
+		{at: backend.Location{URL: "s3://bucket/key"}, code: errcode.URLScheme},
+	} {
+		got, err := r.Resolve(tc.at)
+		if got != tc.want || tc.want == nil && !errors.Is(err, &errcode.Error{Code: tc.code}) {
+			t.Errorf("Resolve(%+v) = %v, %v", tc.at, got, err)
+		}
+	}
+	if r.Close(); web.closed != 1 || files.closed != 0 {
+		t.Errorf("Close closed the client %d times and the other backend %d times", web.closed, files.closed)
+	}
+}

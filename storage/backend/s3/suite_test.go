@@ -1,0 +1,119 @@
+package s3_test
+
+import (
+	"crypto/rand"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	s3backend "godwit/storage/backend/s3"
+	"godwit/storage/s3"
+	"godwit/storage/s3/s3test"
+)
+
+// bucketFiles reaches the objects below bucket/root/ with a client of its own.
+type bucketFiles struct{ store *s3.Objects }
+
+func (b bucketFiles) Put(t *testing.T, name string, content []byte, _ time.Time) {
+	t.Helper()
+	_, err := b.store.Put(t.Context(), "bucket/root/"+name, append([]byte{}, content...), storage.CompleteOptions{
+		Token: rand.Text(), Size: int64(len(content)), CRC64: crc64nvme.Checksum(content), Replace: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (b bucketFiles) Get(t *testing.T, name string) ([]byte, bool) {
+	t.Helper()
+	body, _, err := b.store.Open(t.Context(), "bucket/root/"+name, 0)
+	if storage.KindOf(err) == storage.ErrNotFound {
+		return nil, false
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	defer body.Close()
+	content, err := io.ReadAll(body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content, true
+}
+
+func placeAt(t *testing.T, endpoint string) backendtest.Place {
+	open := func(endpoint string) *s3.Objects {
+		store, err := s3.OpenObjects(s3.Config{
+			Endpoint: endpoint, Keys: s3.Keys{ID: s3test.AccessKey, Secret: s3test.SecretKey}, Pool: storage.NewBufferPool(64 << 20),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return store
+	}
+	relay := backendtest.NewRelay(t, strings.TrimPrefix(endpoint, "http://"))
+	return backendtest.Place{
+		Backend: s3backend.New(open("http://" + relay.Addr)), Root: backend.Location{URL: "s3://bucket/root/"},
+		Files: bucketFiles{open(endpoint)}, Relay: relay,
+	}
+}
+
+func TestSuite(t *testing.T) {
+	t.Run("in process", func(t *testing.T) {
+		t.Parallel()
+		backendtest.Run(t, placeAt(t, s3test.NewFake(t).Endpoint))
+	})
+	t.Run("versitygw", func(t *testing.T) {
+		t.Parallel()
+		server := s3test.StartVersity(t)
+		server.Bucket(t, "bucket")
+		backendtest.Run(t, placeAt(t, server.Endpoint))
+	})
+	t.Run("rclone", func(t *testing.T) {
+		t.Parallel()
+		folder := t.TempDir()
+		if err := os.Mkdir(filepath.Join(folder, "bucket"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		addr := backendtest.Rclone(t, "s3", folder, "--auth-key", s3test.AccessKey+","+s3test.SecretKey)
+		backendtest.Run(t, placeAt(t, "http://"+addr))
+	})
+}
+
+// A request without an end would have to be aborted, which costs the connection.
+func TestReadsNameTheEndOfTheirRange(t *testing.T) {
+	server := s3test.NewFake(t)
+	p := placeAt(t, server.Endpoint)
+	p.Files.Put(t, "f", []byte("0123456789"), time.Time{})
+	var mu sync.Mutex
+	var ranges []string
+	server.SetFaults(func(c s3test.Call) s3test.Fault {
+		mu.Lock()
+		defer mu.Unlock()
+		ranges = append(ranges, c.Header.Get("Range"))
+		return s3test.Fault{}
+	})
+	for _, offset := range []int64{0, 4} {
+		req := backend.Location{URL: p.Root.URL + "f"}.Request()
+		req.Offset, req.Length = offset, 3
+		r, err := p.Backend.Open(t.Context(), req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Body.Close()
+	}
+	mu.Lock()
+	defer mu.Unlock()
+	if want := []string{"bytes=0-2", "bytes=4-6"}; !slices.Equal(ranges, want) {
+		t.Errorf("got ranges %q, want %q", ranges, want)
+	}
+}

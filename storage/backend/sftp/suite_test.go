@@ -1,0 +1,44 @@
+package sftp_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/transfer/remote"
+)
+
+func TestSuite(t *testing.T) {
+	// Each function returns the address of a server, and the location of the folder without it.
+	for name, start := range map[string]func(t *testing.T, folder string) (string, backend.Location){
+		"in process": func(t *testing.T, folder string) (string, backend.Location) {
+			s := sftptest.New(t, folder, nil)
+			return s.Addr, backend.Location{
+				URL: "/~/", Headers: login(sftptest.User, sftptest.Password), Network: remote.Network{HostKey: ssh.FingerprintSHA256(s.HostKey)},
+			}
+		},
+		"OpenSSH": func(t *testing.T, folder string) (string, backend.Location) {
+			s := newOpenSSH(t)
+			return s.addr, backend.Location{URL: folder + "/", Headers: login(s.user, ""), Network: s.network}
+		},
+		"rclone": func(t *testing.T, folder string) (string, backend.Location) {
+			keys := t.TempDir()
+			host := newKey(t, keys, "host")
+			addr := backendtest.Rclone(t, "sftp", folder, "--user", "bob", "--pass", "sesame", "--key", filepath.Join(keys, "host"), "--authorized-keys", "")
+			return addr, backend.Location{URL: "/", Headers: login("bob", "sesame"), Network: remote.Network{HostKey: ssh.FingerprintSHA256(host.public)}}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			folder := t.TempDir()
+			addr, root := start(t, folder)
+			relay := backendtest.NewRelay(t, addr)
+			root.URL = "sftp://" + relay.Addr + root.URL
+			backendtest.Run(t, backendtest.Place{Backend: newClient(t, ""), Root: root, Files: backendtest.Folder(folder), Relay: relay})
+		})
+	}
+}
