@@ -52,7 +52,7 @@ var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", 
 // It contains no secret.
 func Identify(rawURL string) string {
 	u, err := url.Parse(rawURL)
-	if err != nil || locator.SchemeOf(rawURL).IsStore() || locator.SchemeOf(rawURL).ServesFiles() {
+	if err != nil || !locator.SchemeOf(rawURL).TakesHTTPOptions() {
 		return locator.ShownLocation(rawURL)
 	}
 	return IdentifyURL(u)
