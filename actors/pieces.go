@@ -11,6 +11,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // Readers of a download with random access request pieces from the node that fetches it. So the
@@ -56,7 +57,7 @@ func (s *System) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clust
 	if end == 0 {
 		return res, nil
 	}
-	body, err := s.cfg.stores().At("file://"+gen.Upload.Name).ReadBack(ctx, storage.Upload(gen.Upload), end)
+	body, err := s.cfg.stores().At(locator.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}

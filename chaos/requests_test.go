@@ -284,7 +284,7 @@ func TestBadPlaces(t *testing.T) {
 		t.Errorf("written outside: %v", found)
 	}
 	for _, name := range []string{"~", "$HOME", "*", "{a,b}", "%s", "%2e%2e", ".bashrc"} {
-		s.create(download("literal-"+fmt.Sprintf("%x", name), o.URL("/f"), s.file("names/"+name)))
+		s.create(download("literal-"+fmt.Sprintf("%x", name), o.URL("/f"), s.file("names/"+strings.ReplaceAll(name, "%2e", "%252e"))))
 		if last := s.ended("literal-" + fmt.Sprintf("%x", name)); last.GetStatus() != pb.Transfer_COMPLETED {
 			t.Errorf("%s: %v", name, last)
 			continue

@@ -32,7 +32,7 @@ func secretOf(s *transfer.State) *recordpb.Secret {
 // secretOfSpec returns the part of a spec that may have credentials.
 func secretOfSpec(s *request.Spec) *recordpb.Secret {
 	out := &recordpb.Secret{
-		Source: s.Source, Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
+		Source: locator.Literal(s.Source), Mirrors: s.Mirrors, Headers: encodeHeaders(s.Headers), Body: s.Body,
 		ResolverUrl: s.Resolver.URL, ResolverSecret: s.Resolver.Secret, Network: encodeNetwork(s.Network),
 		ObjectHeaders: encodeHeaders(s.ObjectHeaders),
 		SourceHeaders: encodeHeaders(s.SourceHeaders), SourceNetwork: encodeNetwork(s.SourceNetwork),
@@ -98,7 +98,8 @@ func encodeOutgoing(o *request.Outgoing) *recordpb.Outgoing {
 	}
 	for _, p := range o.Form.Parts {
 		out.FormParts = append(out.FormParts, &recordpb.FormPart{
-			Name: p.Name, FileName: p.FileName, Headers: encodeHeaders(p.Headers), Text: p.Text, Source: p.Source, Pin: encodePin(p.Pin),
+			Name: p.Name, FileName: p.FileName, Headers: encodeHeaders(p.Headers), Text: p.Text,
+			Source: locator.Literal(p.Source), Pin: encodePin(p.Pin),
 		})
 	}
 	return out
@@ -116,7 +117,8 @@ func decodeOutgoing(b *recordpb.Outgoing) request.Outgoing {
 	}
 	for _, p := range b.GetFormParts() {
 		out.Form.Parts = append(out.Form.Parts, request.FormPart{
-			Name: p.Name, FileName: p.FileName, Headers: decodeHeaders(p.Headers), Text: p.Text, Source: p.Source, Pin: decodePin(p.Pin),
+			Name: p.Name, FileName: p.FileName, Headers: decodeHeaders(p.Headers), Text: p.Text,
+			Source: locator.FromLiteral(p.Source), Pin: decodePin(p.Pin),
 		})
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/warm"
 )
 
@@ -200,7 +201,7 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 
 func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 	m := &recordpb.WarmVersion{
-		Destination: v.Destination, Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
+		Destination: locator.Literal(v.Destination), Size: v.Size, Checksum: v.Checksum, Stored: v.Stored, Time: Timestamp(v.Time),
 		Etag: v.Validator.ETag, LastModified: v.Validator.LastModified, Date: Timestamp(v.Validator.Date),
 		Encoding: v.Validator.Encoding, Resource: v.Validator.Resource, Requested: v.Requested, Warning: EncodeError(v.Warning),
 	}
@@ -212,7 +213,7 @@ func encodeWarmVersion(v *warm.Version) *recordpb.WarmVersion {
 
 func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 	return warm.Version{
-		Destination: m.GetDestination(), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
+		Destination: locator.FromLiteral(m.GetDestination()), Size: m.GetSize(), Checksum: m.GetChecksum(), Stored: m.GetStored(), Time: FromTimestamp(m.GetTime()),
 		Validator: content.Validator{
 			ETag: m.GetEtag(), LastModified: m.GetLastModified(), Date: FromTimestamp(m.GetDate()), Encoding: m.GetEncoding(), Resource: m.GetResource(),
 		},

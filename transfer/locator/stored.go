@@ -39,14 +39,45 @@ func FilePath(url string) (string, bool) {
 func NameInStore(url string) string {
 	scheme, name, _ := strings.Cut(url, "://")
 	if SchemeNamed(scheme).IsLocal() {
-		return unescapeLocal(name)
+		return DecodeEscapes(name)
 	}
 	return name
 }
 
-func escapeLocal(path string) string { return path }
+// escapeLocal escapes only the percent signs that would be taken for escapes, so that the URL of
+// nearly every file is its path, and decoding the URL returns the path.
+func escapeLocal(path string) string {
+	if !strings.Contains(path, "%") {
+		return path
+	}
+	var out strings.Builder
+	for i := range len(path) {
+		if out.WriteByte(path[i]); isEscape(path[i:]) {
+			out.WriteString("25")
+		}
+	}
+	return out.String()
+}
 
-func unescapeLocal(path string) string { return path }
+// isEscape reports whether a text begins with a percent escape.
+func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
+
+// Literal returns a URL in the form that records have: the path of a file:// URL has no escapes, as
+// in the versions that did not decode it. Other URLs are unchanged.
+func Literal(url string) string {
+	if path, isFile := FilePath(url); isFile && strings.Contains(url, "%") {
+		return fileScheme + path
+	}
+	return url
+}
+
+// FromLiteral is the inverse of [Literal].
+func FromLiteral(url string) string {
+	if SchemeOf(url).IsLocal() {
+		return escapeLocal(url)
+	}
+	return url
+}
 
 // ObjectURL returns the URL of "bucket/key".
 func ObjectURL(name string) string { return s3Scheme + name }
@@ -82,9 +113,14 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
 }
 
-// parseLocal parses what follows file://.
+// parseLocal parses what follows file://. The path is percent-decoded; a percent sign that is no
+// escape stays, and "?" and "#" belong to the name.
 func parseLocal(scheme Scheme, rest, field string) (Location, *errcode.Error) {
-	path, err := cleanPath(unescapeLocal(rest), field)
+	decoded := DecodeEscapes(rest)
+	path, err := cleanPath(decoded, field)
+	if err != nil && err.Code == errcode.PathInvalid && decoded != rest {
+		err.Message += " after percent-decoding; write %25 for a percent sign"
+	}
 	if err != nil {
 		return Location{}, err
 	}
@@ -155,14 +191,16 @@ func ObjectUnder(name, folder string) bool {
 
 // DecodeEscapes decodes the valid percent escapes of s and leaves other percent signs as they are.
 func DecodeEscapes(s string) string {
+	if !strings.Contains(s, "%") {
+		return s
+	}
 	var out strings.Builder
 	for i := 0; i < len(s); i++ {
-		if s[i] == '%' && i+2 < len(s) {
-			if b, err := hex.DecodeString(s[i+1 : i+3]); err == nil {
-				out.Write(b)
-				i += 2
-				continue
-			}
+		if isEscape(s[i:]) {
+			b, _ := hex.DecodeString(s[i+1 : i+3])
+			out.Write(b)
+			i += 2
+			continue
 		}
 		out.WriteByte(s[i])
 	}

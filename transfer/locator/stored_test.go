@@ -41,7 +41,13 @@ func TestParseLocation(t *testing.T) {
 		{in: "file:///", code: errcode.PathInvalid},
 		{in: "file:///data/", code: errcode.PathInvalid},
 		{in: "file:///data/.", code: errcode.PathInvalid},
-		{in: "file:///d/~/$HOME/*/{a,b}/%s%2e", want: "file:///d/~/$HOME/*/{a,b}/%s%2e"},
+		{in: "file:///d/~/$HOME/*/{a,b}/%s%2e", want: "file:///d/~/$HOME/*/{a,b}/%s."},
+		{in: "file:///d/M%C3%A4rz%20100%?#", want: "file:///d/März 100%?#"},
+		{in: "file:///d/a%2520b%25", want: "file:///d/a%2520b%"},
+		{in: "file:///d/%2e%2e/etc", code: errcode.PathEscape},
+		{in: "file:///d/a%2F..%2Fb", code: errcode.PathEscape},
+		{in: "file:///d/a%00", code: errcode.PathInvalid},
+		{in: "file:///d/100%effort", code: errcode.PathInvalid},
 		{in: "file:///x.zip/../../y", code: errcode.PathEscape},
 		{in: "file:///a 1/db 2026-12-23T02:00:00.dump", want: "file:///a 1/db 2026-12-23T02:00:00.dump"},
 		{in: "file:///x. ", want: "file:///x. "},
@@ -194,7 +200,7 @@ func FuzzRemoteName(f *testing.F) {
 		if !filepath.IsLocal(name) || strings.ContainsFunc(name, separator) || strings.HasPrefix(name, ".") || len(name) > maxName {
 			t.Fatalf("%q gives %q", segment, name)
 		}
-		if got, err := ParseLocation("file:///d/"+name, "destination"); err != nil || got.Path != "/d/"+name {
+		if got, err := ParseLocation(BelowURL("file:///d/", name), "destination"); err != nil || got.Path != "/d/"+name {
 			t.Fatalf("%q gives %q, which is refused: %v", segment, name, err)
 		}
 	})

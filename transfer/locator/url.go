@@ -100,14 +100,10 @@ func cutAuthority(rest string) (authority, target string) {
 }
 
 func validEscapes(s string) bool {
-	for i := 0; i < len(s); i++ {
-		if s[i] != '%' {
-			continue
-		}
-		if i+2 >= len(s) || !isHex(s[i+1]) || !isHex(s[i+2]) {
+	for i := range len(s) {
+		if s[i] == '%' && !isEscape(s[i:]) {
 			return false
 		}
-		i += 2
 	}
 	return true
 }

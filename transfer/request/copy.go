@@ -1,10 +1,6 @@
 package request
 
-import (
-	"strings"
-
-	"godwit/transfer/locator"
-)
+import "godwit/transfer/locator"
 
 // DirectionTo returns the direction of a transfer to a destination.
 func DirectionTo(destination string) Direction {
@@ -18,7 +14,4 @@ func DirectionTo(destination string) Direction {
 // each end has its own headers and network settings.
 func (s *Spec) BetweenServers() bool { return s.Direction == Upload && onServer(s.Source) }
 
-func onServer(url string) bool {
-	scheme, _, found := strings.Cut(url, "://")
-	return found && (locator.SchemeOf(url).ServesFiles() || locator.SchemeNamed(strings.ToLower(scheme)).Port != 0)
-}
+func onServer(url string) bool { return locator.SchemeOf(url).HasHost() }

@@ -8,6 +8,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -28,7 +29,7 @@ func CheckID(id string) *errcode.Error {
 // DeriveID returns the id for a transfer without one. It is derived from canonical source and
 // destination, so that a repeated command finds its transfer, and reveals neither.
 func DeriveID(source, destination string) string {
-	sum := sha256.Sum256([]byte(source + "\x00" + destination))
+	sum := sha256.Sum256([]byte(locator.Literal(source) + "\x00" + locator.Literal(destination)))
 	return derivedPrefix + strings.ToLower(idEncoding.EncodeToString(sum[:derivedSize]))
 }
 

@@ -23,21 +23,19 @@ func VarsOf(member, destination, group, task string) Vars {
 	return Vars{ID: member, Name: lastSegment(destination), Destination: destination, Group: group, Task: task}
 }
 
-// lastSegment returns the last segment of a destination, unescaped if it is a URL and the result
-// has no slash.
+// lastSegment returns the last segment of a destination's path, decoded unless the result would have
+// a slash.
 func lastSegment(destination string) string {
-	path := destination
-	if httpURL(destination) {
-		path, _, _ = strings.Cut(destination, "?")
+	path, scheme := locator.Literal(destination), locator.SchemeOf(destination)
+	if scheme.TakesHTTPOptions() {
+		path, _, _ = strings.Cut(path, "?")
 	}
 	name := path[strings.LastIndexByte(path, '/')+1:]
-	if plain, err := url.PathUnescape(name); httpURL(destination) && err == nil && !strings.Contains(plain, "/") {
+	if plain, err := url.PathUnescape(name); scheme.HasHost() && err == nil && !strings.Contains(plain, "/") {
 		return plain
 	}
 	return name
 }
-
-func httpURL(text string) bool { return locator.SchemeOf(text).TakesHTTPOptions() }
 
 func (v Vars) values() map[string]string {
 	return map[string]string{"id": v.ID, "name": v.Name, "destination": v.Destination, "group": v.Group, "task": v.Task}
@@ -45,8 +43,8 @@ func (v Vars) values() map[string]string {
 
 // Expand returns the transfer for one member of a group: the variables in source, mirrors,
 // destination, label values and group of the template are replaced, the id is derived from task
-// and member, and the result is normalized. In http URLs values are percent-encoded, so that each
-// stays one segment or one parameter; elsewhere they are used unchanged, and refused if the result
+// and member, and the result is normalized. In URLs of servers values are percent-encoded, so that
+// each stays one segment or one parameter; elsewhere they are used unchanged, and refused if the result
 // is invalid.
 //
 // It fails with template.invalid or an error of request.Normalize.
@@ -88,7 +86,10 @@ func (e *expander) expandText(text, field string) string { return e.expand(text,
 
 // expandURL replaces the variables in a source or a destination.
 func (e *expander) expandURL(text, field string) string {
-	if !httpURL(text) {
+	if !locator.SchemeOf(text).HasHost() {
+		if locator.SchemeOf(text).IsLocal() {
+			return locator.FromLiteral(e.expand(locator.Literal(text), field, e.values))
+		}
 		return e.expand(text, field, e.values)
 	}
 	_, authority, _ := strings.Cut(text, "://")

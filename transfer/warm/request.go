@@ -56,10 +56,10 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 // each has its own name, so that no file changes while it is read.
 func (s *State) destination(i *Item) string {
 	if s.Spec.Keep == 1 {
-		return s.Spec.Download.Destination + i.Name
+		return locator.BelowURL(s.Spec.Download.Destination, i.Name)
 	}
 	folder, name := path.Split(i.Name)
-	return s.Spec.Download.Destination + folder + s.Started.Format(stampLayout) + "-" + name
+	return locator.BelowURL(s.Spec.Download.Destination, folder+s.Started.Format(stampLayout)+"-"+name)
 }
 
 // headers returns the set's headers for a URL. Credentials are only sent to the server that has

@@ -51,14 +51,6 @@ func IsFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// Path returns the path of a file URL; invalid escapes are kept as they are.
-func Path(path string) string {
-	if plain, err := url.PathUnescape(path); err == nil {
-		return plain
-	}
-	return path
-}
-
 // Printable returns a destination as it is shown to users.
 func Printable(destination string) string {
 	if path, isFile := locator.FilePath(destination); isFile {

@@ -29,7 +29,7 @@ func (f Folder) Resolve(dest, source string) (string, error) {
 	case !isURL:
 		return locator.FileURL(f.file(dest, source)), nil
 	case scheme.IsLocal():
-		return locator.FileURL(f.named(Path(rest), source)), nil
+		return locator.FileURL(f.named(locator.NameInStore(dest), source)), nil
 	case scheme.HasBuckets():
 		return locator.ObjectURL(object(rest, source)), nil
 	case scheme.TakesHTTPOptions():

@@ -76,7 +76,7 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 		return ctx.Err()
 	}
 	folder, _ := path.Split(t.GetDestination().GetUrl())
-	t.Destination = &pb.Endpoint{Url: folder + found.GetFileName()}
+	t.Destination = &pb.Endpoint{Url: locator.BelowURL(folder, found.GetFileName())}
 	if !g.CustomID {
 		t.Id = ""
 	}

@@ -147,7 +147,10 @@ func destinationOf(e manifest.Entry, folder string) string {
 	if folder == "" || strings.Contains(e.Dest, "://") || strings.HasPrefix(e.Dest, "/") {
 		return e.Dest
 	}
-	return strings.TrimSuffix(folder, "/") + "/" + e.Dest
+	if folder = strings.TrimSuffix(folder, "/") + "/"; locator.SchemeOf(folder).Known() {
+		return locator.BelowURL(folder, e.Dest)
+	}
+	return folder + e.Dest
 }
 
 // requests makes a transfer of each entry.

@@ -84,14 +84,11 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	for i := range files {
 		switch {
 		case !o.named:
-			files[i].Dest = folder + files[i].Dest
+			files[i].Dest = locator.BelowURL(folder, files[i].Dest)
 		case len(files) == 1:
 			files[i].Dest = to
 		default:
-			files[i].Dest = to + "/" + files[i].Dest
-		}
-		if name, isFile := locator.FilePath(files[i].Dest); isFile {
-			files[i].Dest = name // the URL of a file would be decoded again
+			files[i].Dest = locator.BelowURL(to+"/", files[i].Dest)
 		}
 	}
 	all, err := g.metalinkRequests(files, o.entry)

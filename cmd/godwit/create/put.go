@@ -256,7 +256,6 @@ func sourceURL(source string, local bool) (string, error) {
 	path, isFile := locator.FilePath(source)
 	switch {
 	case isFile:
-		path = address.Path(path)
 	case locator.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):

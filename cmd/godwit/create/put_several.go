@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
@@ -84,9 +83,7 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 // of the folder, unless it was given with a slash at the end.
 func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	place, isURL := locator.FilePath(s.source)
-	if isURL {
-		place = address.Path(place)
-	} else {
+	if !isURL {
 		place = s.source
 	}
 	info, err := os.Stat(place)

@@ -18,6 +18,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -29,10 +30,7 @@ type Backend struct {
 }
 
 // Name returns the name within its store of the object at a URL.
-func Name(url string) string {
-	_, name, _ := strings.Cut(url, "://")
-	return name
-}
+func Name(url string) string { return locator.NameInStore(url) }
 
 // Parts implements [backend.PartWriter].
 func (b Backend) Parts() storage.ObjectStore { return b.Store }
