@@ -33,6 +33,11 @@ func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 		return p, nil
 	}
 	root, err := o.openPath(p.path, create)
+	if isEscape(err) {
+		if target, inside := o.resolveLinks(p.path); inside {
+			root, err = o.openPath(target, create)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -41,6 +46,28 @@ func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 	}
 	o.folders.add(p.path, p.folder)
 	return p, nil
+}
+
+// resolveLinks returns the path to which the symbolic links in a path lead, and whether that stays
+// inside its root. os.Root refuses absolute links wherever they lead. The result is opened through
+// the root again, so that a link that changes meanwhile cannot lead out.
+func (o *Objects) resolveLinks(path string) (target string, inside bool) {
+	existing, missing := path, ""
+	target, err := filepath.EvalSymlinks(existing)
+	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
+		existing, missing = filepath.Dir(existing), filepath.Join(filepath.Base(existing), missing)
+		target, err = filepath.EvalSymlinks(existing)
+	}
+	if target = filepath.Join(target, missing); err != nil || len(o.roots) == 0 {
+		return target, err == nil
+	}
+	root := o.rootOf(path)
+	realRoot, err := filepath.EvalSymlinks(root)
+	if err != nil {
+		return "", false
+	}
+	rest, err := filepath.Rel(realRoot, target)
+	return filepath.Join(root, rest), err == nil && filepath.IsLocal(rest)
 }
 
 // openPath opens a folder from its root.

@@ -89,18 +89,28 @@ func TestNothingEscapesFromARoot(t *testing.T) {
 	}
 }
 
-// Links within a root are followed.
+// Links within a root are followed, whether they are relative or absolute, and also if the root
+// itself is a link.
 func TestLinksInsideARoot(t *testing.T) {
-	root := t.TempDir()
-	if err := os.Mkdir(filepath.Join(root, "real"), 0o755); err != nil {
+	folder, root := t.TempDir(), filepath.Join(t.TempDir(), "root")
+	link(t, folder, root)
+	if err := errors.Join(os.Mkdir(filepath.Join(root, "real"), 0o755), os.Mkdir(filepath.Join(root, "links"), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	link(t, "real", filepath.Join(root, "link"))
-	if err := put(t, openObjects(t, root), filepath.Join(root, "link/file"), "x", storage.CompleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	if got := readFile(t, filepath.Join(root, "real/file")); got != "x" {
-		t.Fatalf("read %q", got)
+	objects := openObjects(t, root)
+	for name, target := range map[string]string{"relative": "../real", "absolute": root + "/real", "resolved": folder + "/real"} {
+		toFolder, toFile := filepath.Join(root, "links", name), filepath.Join(root, "links", name+".txt")
+		link(t, target, toFolder)
+		if err := put(t, objects, filepath.Join(toFolder, name, "file"), name, storage.CompleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		if got := readFile(t, filepath.Join(root, "real", name, "file")); got != name {
+			t.Errorf("%s: read %q", name, got)
+		}
+		link(t, target+"/"+name+"/file", toFile)
+		if info, err := objects.Stat(t.Context(), toFile); err != nil || info.Size != int64(len(name)) {
+			t.Errorf("%s link to a file: %+v, %v", name, info, err)
+		}
 	}
 }
 

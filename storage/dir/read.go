@@ -73,6 +73,11 @@ func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, st
 	}
 	defer p.Close()
 	f, err := p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
+	if isEscape(err) { // a link that leaves the folder
+		if target, inside := o.resolveLinks(name); inside {
+			f, err = o.openTarget(target)
+		}
+	}
 	if err != nil {
 		return nil, storage.ObjectInfo{}, o.fail(op, name, err)
 	}
@@ -86,6 +91,16 @@ func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, st
 		return nil, storage.ObjectInfo{}, notFile(op, name)
 	}
 	return f, o.describe(f, info), nil
+}
+
+// openTarget opens the target of a link for reading.
+func (o *Objects) openTarget(path string) (*os.File, error) {
+	p, err := o.open(path, false)
+	if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	return p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
 }
 
 // describe returns the description of a published file. Its ETag contains the inode and the time
