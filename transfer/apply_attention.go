@@ -111,7 +111,7 @@ func (m *machine) onResolved(ev Resolved) {
 		return
 	}
 	m.Resolves++
-	if !ev.Found || m.checkSending(ev.Source, ev.Headers) != nil {
+	if !ev.Found || m.checkChange(ev.Source, ev.Headers, nil) != nil {
 		m.NotBefore = m.c.Now.Add(backoffBetween(minResolveWait, maxResolveWait, m.Resolves, m.c.Random))
 		m.persist()
 		return

@@ -326,12 +326,12 @@ func (m *machine) releaseSession(abort string) (left []UploadRef) {
 
 // redirectSending continues at another URL. The session is dropped if the new URL has another
 // origin, because the URL of the session has the same origin as that of the upload, or, for
-// ranges, another path.
+// ranges and temporary files, another path.
 func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := locator.OriginOf(url) != locator.OriginOf(m.Spec.Destination)
 	path := locator.RedactURL(url) != locator.RedactURL(m.Spec.Destination)
-	if origin && s.Protocol != remote.ProtocolS3 || path && s.Protocol == remote.ProtocolRange {
+	if origin && s.Protocol != remote.ProtocolS3 || path && (s.Protocol == remote.ProtocolRange || locator.SchemeOf(url).ServesFiles()) {
 		m.dropSession()
 	}
 	if m.Spec.Outgoing.InPlace && path {

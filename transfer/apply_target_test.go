@@ -1,11 +1,13 @@
 package transfer
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
 	"godwit/transfer/content"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -23,7 +25,7 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 		}
 		upload := State{Spec: request.Spec{Direction: request.Upload, Destination: "http://h/"}, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
 		canonical, _ := locator.NormalizeURL(url, "url")
-		source := locator.WithFragment(canonical, url)
+		source, _ := locator.NormalizeReplacement(url, "url")
 		if _, _, err := Apply(upload, Update{Source: &source}, c); (err == nil) != good {
 			t.Errorf("update to %s: %v", url, err)
 		}
@@ -33,6 +35,42 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 		download := State{Spec: request.Spec{Source: "http://h/"}, Phase: PhasePaused, Pauses: []PauseReason{PauseApplication}}
 		if s, _, err := Apply(download, Update{Source: &source}, c); err != nil || s.Spec.Source != canonical {
 			t.Errorf("a download from %s: %v, %s", url, err, s.Spec.Source)
+		}
+	}
+}
+
+// A user and a resolver can set every URL that a new transfer could have.
+func TestNewURLsOfEveryScheme(t *testing.T) {
+	download := request.Spec{Direction: request.Download, Source: "http://h/a", Destination: "file:///d/a"}
+	upload := request.Spec{Direction: request.Upload, Source: "file:///d/a", Destination: "http://h/a"}
+	withHeader, spooled := download, download
+	withHeader.Headers, spooled.Outgoing.Spooled = []remote.Header{{Name: "Accept", Value: "x"}}, true
+	for _, c := range []struct {
+		spec      request.Spec
+		url, want string // want is "" for a refusal
+	}{
+		{download, "SFTP://h:22/a#1", "sftp://h/a%231"},
+		{download, "ftpes://h/a", "ftps://h:21/a"},
+		{download, "s3://bucket/a#1", "s3://bucket/a#1"},
+		{download, "file:///s/a%20b%2541", "file:///s/a b%2541"},
+		{download, "file:///d/a", ""},
+		{download, "ftp://h/folder/", ""},
+		{download, "s3://bucket", ""},
+		{withHeader, "sftp://h/a", ""},
+		{spooled, "file:///s/a", ""},
+		{upload, "sftp://h/a", "sftp://h/a"},
+		{upload, "s3://bucket/a", ""},
+	} {
+		url, e := locator.NormalizeReplacement(c.url, "url")
+		if e != nil {
+			t.Fatal(e)
+		}
+		paused := State{Spec: c.spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}
+		for _, ev := range []Event{Update{Source: &url}, Resolved{Found: true, Source: &url}} {
+			s, _, err := Apply(paused, ev, Context{Now: time.Unix(1, 0)})
+			if got := s.Spec.RemoteURL(); got != cmp.Or(c.want, "http://h/a") {
+				t.Errorf("%T with %s: the URL is %s, %v", ev, c.url, got, err)
+			}
 		}
 	}
 }

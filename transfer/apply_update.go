@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if err != nil {
 		return err
 	}
-	if err := m.checkSending(ev.Source, &headers); err != nil {
+	if err := m.checkChange(ev.Source, &headers, ev.Network); err != nil {
 		return err
 	}
 	m.Spec.Headers = headers
@@ -60,6 +61,19 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
 	return nil
+}
+
+// checkChange checks a new URL with the headers and network settings that will go with it; nil means
+// unchanged.
+func (m *machine) checkChange(url *string, headers *[]remote.Header, network *remote.Network) *errcode.Error {
+	if url != nil {
+		spec := m.Spec
+		spec.Headers, spec.Network = *cmp.Or(headers, &spec.Headers), *cmp.Or(network, &spec.Network)
+		if err := request.CheckReplacement(spec, *url); err != nil {
+			return err
+		}
+	}
+	return m.checkSending(url, headers)
 }
 
 // onlyJoins reports whether only the completion group changes, which can also count ended
@@ -103,7 +117,9 @@ func (m *machine) replaceSource(url string) {
 		m.redirectSending(url)
 		return
 	}
-	m.Spec.Source, _, _ = strings.Cut(url, "#")
+	if m.Spec.Source = url; locator.SchemeOf(url).TakesHTTPOptions() {
+		m.Spec.Source, _, _ = strings.Cut(url, "#")
+	}
 	m.Spec.Mirrors = nil
 	m.sourcesReplaced()
 }

@@ -89,11 +89,10 @@ func resolved(r webhook.Resolution, err error) (transfer.Resolved, error) {
 	}
 	ev := transfer.Resolved{Found: true}
 	if r.URL != nil {
-		url, err := locator.NormalizeURL(*r.URL, "url")
+		url, err := locator.NormalizeReplacement(*r.URL, "url")
 		if err != nil {
 			return transfer.Resolved{}, err
 		}
-		url = locator.WithFragment(url, *r.URL)
 		ev.Source = &url
 	}
 	if r.Headers != nil {

@@ -13,7 +13,7 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 	literal := "file://" + path
 	spec := decodeSpec(
 		&recordpb.Spec{Destination: literal, BodySource: literal, ContinueFrom: literal, Previous: literal},
-		&recordpb.Secret{Source: literal, Outgoing: &recordpb.Outgoing{Form: []*recordpb.FormPart{{Source: literal}}}})
+		&recordpb.Secret{Source: literal, Outgoing: &recordpb.Outgoing{FormParts: []*recordpb.FormPart{{Source: literal}}}})
 	version := decodeWarmVersion(&recordpb.WarmVersion{Destination: literal})
 	for i, url := range []string{
 		spec.Source, spec.Destination, spec.BodySource, spec.ContinueFrom, spec.Previous, spec.Outgoing.Form.Parts[0].Source, version.Destination,
@@ -26,7 +26,7 @@ func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 	m, secret := encodeSpec(nil, &spec), secretOfSpec(&spec)
 	for i, url := range []string{
 		secret.GetSource(), m.GetShownSource(), m.GetDestination(), m.GetBodySource(), m.GetContinueFrom(), m.GetPrevious(),
-		secret.GetOutgoing().GetForm()[0].GetSource(), encodeWarmVersion(&version).GetDestination(),
+		secret.GetOutgoing().GetFormParts()[0].GetSource(), encodeWarmVersion(&version).GetDestination(),
 	} {
 		if url != literal {
 			t.Errorf("URL %d is written as %q", i, url)

@@ -87,11 +87,10 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 	}
 	var r Resolution
 	if in.URL != nil {
-		canonical, err := locator.NormalizeURL(*in.URL, "url")
+		canonical, err := locator.NormalizeReplacement(*in.URL, "url")
 		if err != nil {
 			return Resolution{}, err
 		}
-		canonical = locator.WithFragment(canonical, *in.URL)
 		r.URL, r.Found = &canonical, true
 	}
 	if in.Headers != nil {

@@ -379,7 +379,7 @@ func TestResolveNeedsTheWholeAnswer(t *testing.T) {
 
 func TestParseResolutionRefuses(t *testing.T) {
 	for _, body := range []string{
-		"", "x", "[]", `"https://h/"`, `{"url": 1}`, `{"url": ""}`, `{"url": "file:///etc"}`, `{"url": "https://u:secret@h/"}`,
+		"", "x", "[]", `"https://h/"`, `{"url": 1}`, `{"url": ""}`, `{"url": "gopher://h/etc"}`, `{"url": "https://u:secret@h/"}`,
 		`{"uri": "https://h/"}`, `{"url": "https://h/", "secret": 1}`, `{"url": "https://h/"} {}`, `{"headers": {}}`,
 		`{"headers": [{"name": "Range", "value": "x"}]}`, `{"headers": [{"name": "A", "value": "secret\r\nB: c"}]}`,
 		`{"headers": [{"name": "A", "value": "b", "more": 1}]}`, `{"url": "https://h/"`,

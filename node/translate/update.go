@@ -76,11 +76,11 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	like := request.Spec{ID: "update", Source: "http://localhost/", Destination: "file:///update", Size: content.UnknownSize}
 	if ev.Source != nil {
-		url, e := locator.NormalizeURL(*ev.Source, "url")
+		url, e := locator.NormalizeReplacement(*ev.Source, "url")
 		if e != nil {
 			return ev, e
 		}
-		like.Source = url
+		ev.Source = &url
 	}
 	if ev.Priority != nil {
 		like.Priority = *ev.Priority
@@ -91,23 +91,6 @@ func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	if ev.RateLimit != nil {
 		like.RateLimit = *ev.RateLimit
 	}
-	normal, e := request.Normalize(like)
-	if e != nil {
-		return ev, updateField(e)
-	}
-	if ev.Source != nil {
-		url := locator.WithFragment(normal.Source, *ev.Source)
-		ev.Source = &url
-	}
-	return ev, nil
-}
-
-// updateField names a spec's field as an update calls it.
-func updateField(e *errcode.Error) *errcode.Error {
-	if e.Field == "source" {
-		named := *e
-		named.Field = "url"
-		return &named
-	}
-	return WithField(e, "")
+	_, e := request.Normalize(like)
+	return ev, e
 }

@@ -97,7 +97,7 @@ func ToWarmSet(s warm.State) *pb.WarmSet {
 }
 
 func toWarmItem(i *warm.Item) *pb.WarmItem {
-	m := &pb.WarmItem{Url: locator.RedactURL(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: i.Transfer}
+	m := &pb.WarmItem{Url: locator.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: i.Transfer}
 	if i.Err != nil {
 		m.Error = ErrorMessage(i.Err)
 	}

@@ -163,8 +163,8 @@ func (r *run) list(ctx context.Context) ([]warm.ListEntry, *errcode.Error) {
 	}
 	list := make([]warm.ListEntry, len(entries))
 	for i, e := range entries {
-		if !locator.SchemeOf(e.URL).HasHost() {
-			return nil, listError("entry " + strconv.Itoa(i+1) + " is no URL")
+		if !locator.SchemeOf(e.URL).Known() {
+			return nil, listError("entry " + strconv.Itoa(i+1) + " is not a URL")
 		}
 		list[i] = listed(e)
 	}
@@ -176,13 +176,17 @@ func listError(why string) *errcode.Error {
 }
 
 func listed(e manifest.Entry) warm.ListEntry {
-	l := warm.ListEntry{URL: e.URL, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksums.Strongest().String(), Size: e.Size}
+	url, login := locator.CutLogin(e.URL)
+	l := warm.ListEntry{URL: url, Mirrors: e.Mirrors, Name: e.Dest, Checksum: e.Checksums.Strongest().String(), Size: e.Size}
 	if e.Dir != "" {
 		l.Name = e.Dir + "/" + e.Dest
 	}
 	for _, h := range e.Headers {
 		name, value, _ := strings.Cut(h, ":")
 		l.Headers = append(l.Headers, remote.Header{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value)})
+	}
+	if login != "" && !slices.ContainsFunc(l.Headers, remote.Header.IsAuthorization) {
+		l.Headers = append(l.Headers, remote.LoginHeader(login))
 	}
 	return l
 }

@@ -50,11 +50,13 @@ func CheckTarget(url, field string) *errcode.Error {
 	return nil
 }
 
-// WithFragment returns the canonical form of a URL with the fragment that it was given
-// with, for those who know whether it is the URL of a target.
-func WithFragment(canonical, raw string) string {
-	if _, fragment, found := strings.Cut(raw, "#"); found {
-		return canonical + "#" + fragment
+// NormalizeReplacement returns the canonical form of a URL that replaces the source or the
+// destination of a transfer. The URL of a web server keeps its fragment, which only a destination must
+// not have: see [CheckTarget].
+func NormalizeReplacement(raw, field string) (string, *errcode.Error) {
+	l, err := Parse(raw, field)
+	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme.TakesHTTPOptions() {
+		return l.url + "#" + fragment, nil
 	}
-	return canonical
+	return l.url, err
 }

@@ -117,3 +117,14 @@ func reservedHeader(lower string) bool {
 	}
 	return strings.HasPrefix(lower, "proxy-") || strings.HasPrefix(lower, ":")
 }
+
+// LoginHeader returns the header for a login of the form NAME or NAME:PASSWORD.
+func LoginHeader(login string) Header {
+	if !strings.Contains(login, ":") {
+		login += ":"
+	}
+	return Header{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte(login))}
+}
+
+// IsAuthorization reports whether a header is Authorization.
+func (h Header) IsAuthorization() bool { return strings.EqualFold(h.Name, "Authorization") }

@@ -10,6 +10,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -158,6 +159,17 @@ func TestExpand(t *testing.T) {
 	}
 }
 
+func TestExpandKeepsPercentSignsOfNames(t *testing.T) {
+	for template, want := range map[string]string{
+		"file:///a%20b/{name}": "file:///a b/c%2541", "s3://bucket/{name}": "s3://bucket/c%41", "{destination}.bak": "file:///d/c%2541.bak",
+	} {
+		got, err := Expand(request.Spec{Source: "sftp://h/{name}", Destination: template, Size: content.UnknownSize}, VarsOf("m", "file:///d/c%2541", "g", "t"))
+		if err != nil || got.Source != "sftp://h/c%2541" || got.Destination != want {
+			t.Errorf("%s: from %s to %s, %v", template, got.Source, got.Destination, err)
+		}
+	}
+}
+
 func TestExpandRefusesHostileNames(t *testing.T) {
 	files := request.Spec{Source: "https://h/x", Destination: "file:///out/{name}", Size: content.UnknownSize}
 	for _, destination := range []string{"s3://b/..", "s3://b/a/../..", "s3://b/a\x00", "s3://b/x/"} {
@@ -193,7 +205,7 @@ func FuzzExpand(f *testing.F) {
 		}
 		before, err1 := url.Parse(strings.NewReplacer("{", "", "}", "").Replace(source))
 		after, err2 := url.Parse(got.Source)
-		if err1 != nil || err2 != nil || !httpURL(source) {
+		if err1 != nil || err2 != nil || !locator.SchemeOf(source).HasHost() {
 			return
 		}
 		if n, m := strings.Count(before.EscapedPath(), "/"), strings.Count(after.EscapedPath(), "/"); before.Path != "" && n != m {

@@ -45,10 +45,14 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 			d.Declared = sum
 		}
 	}
-	if locator.SchemeOf(i.URL).IsStore() {
-		return d, invalid(errcode.URLScheme, "source", "a list has URLs of servers only")
+	if locator.SchemeOf(i.URL).IsLocal() && locator.SchemeOf(s.Spec.Download.Source).IsRemote() {
+		return d, invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
-	d.Headers = slices.Concat(s.headers(i.URL), i.Headers)
+	d.Headers = s.headers(i.URL)
+	if slices.ContainsFunc(i.Headers, remote.Header.IsAuthorization) { // the item's login takes precedence
+		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), remote.Header.IsAuthorization)
+	}
+	d.Headers = slices.Concat(d.Headers, i.Headers)
 	return request.Normalize(d)
 }
 
@@ -63,14 +67,14 @@ func (s *State) destination(i *Item) string {
 }
 
 // headers returns the set's headers for a URL. Credentials are only sent to the server that has
-// the list.
+// the list, stores get no headers, and other servers than HTTP servers only a login.
 func (s *State) headers(source string) []remote.Header {
+	scheme := locator.SchemeOf(source)
 	home, err := url.Parse(s.Spec.Download.Source)
 	there, err2 := url.Parse(source)
-	if s.Spec.Download.Source == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host {
-		return s.Spec.Download.Headers
-	}
+	trusted := s.Spec.Download.Source == "" || err == nil && err2 == nil && home.Scheme == there.Scheme && home.Host == there.Host
 	return slices.DeleteFunc(slices.Clone(s.Spec.Download.Headers), func(h remote.Header) bool {
-		return remote.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host")
+		applies := scheme.OverHTTP() || scheme.HasHost() && h.IsAuthorization() && strings.HasPrefix(h.Value, "Basic ")
+		return !applies || !trusted && (remote.IsCredential(h.Name) || strings.EqualFold(h.Name, "Host"))
 	})
 }

@@ -162,7 +162,7 @@ func (s *State) SetList(list []ListEntry) {
 
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each
 // time.
-func itemKey(l *ListEntry) string { return locator.RedactURL(l.URL) + "\x00" + l.Name }
+func itemKey(l *ListEntry) string { return locator.ShownLocation(l.URL) + "\x00" + l.Name }
 
 // ApplyMaxBytes skips downloads that would exceed MaxBytes. sizes has the new sizes of items that
 // are to be downloaded, by index; unknown sizes count as 0.

@@ -3,6 +3,7 @@ package warm
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -107,6 +108,23 @@ func TestRequest(t *testing.T) {
 	for _, bad := range s.Items[2:] {
 		if got, e := s.Request(&bad); e == nil {
 			t.Errorf("%s: %+v", bad.URL, got)
+		}
+	}
+}
+
+func TestRequestsOfAllSchemes(t *testing.T) {
+	own := remote.LoginHeader("bob:secret")
+	s := startedState(t, func(s *Spec) {
+		s.Download.Source, s.List = "", []byte("sent with the set")
+		s.Download.Headers = []remote.Header{remote.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
+	})
+	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []remote.Header{own}}})
+	for i, want := range []struct {
+		destination string
+		headers     []remote.Header
+	}{{"file:///srv/w/a%2520b", nil}, {"file:///srv/w/c", nil}, {"file:///srv/w/d", []remote.Header{own}}} {
+		if got, e := s.Request(&s.Items[i]); e != nil || got.Destination != want.destination || !slices.Equal(got.Headers, want.headers) {
+			t.Errorf("%s: to %s with %v, %v", s.Items[i].URL, got.Destination, got.Headers, e)
 		}
 	}
 }

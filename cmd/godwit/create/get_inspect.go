@@ -93,7 +93,7 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 		return content, nil
 	}
 	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
-	bare, userinfo := login.Cut(place)
+	bare, userinfo := locator.CutLogin(place)
 	template.Source = &pb.Endpoint{Url: bare}
 	g.spec.network.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
@@ -108,8 +108,8 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 // dropCredentials removes from a download that a document names the credentials that were given for
 // the server of the document.
 func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
-	bare, _ := login.Cut(document)
+	bare, _ := locator.CutLogin(document)
 	g.spec.network.dropCredentials(o.transfer, bare)
-	_, userinfo := login.Cut(o.entry.URL)
+	_, userinfo := locator.CutLogin(o.entry.URL)
 	o.transfer.Headers = login.Add(o.transfer.GetHeaders(), userinfo)
 }

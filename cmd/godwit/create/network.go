@@ -22,6 +22,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -144,7 +145,7 @@ func (f *networkFlags) apply(t *pb.Transfer) {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		remote = t.GetDestination()
 	}
-	bare, userinfo := login.Cut(remote.GetUrl())
+	bare, userinfo := locator.CutLogin(remote.GetUrl())
 	remote.Url = bare
 	credentials := cmp.Or(f.user, userinfo)
 	if u, err := url.Parse(bare); credentials == "" && err == nil {

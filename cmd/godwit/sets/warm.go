@@ -187,7 +187,7 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 		return nil, err
 	}
 	if locator.SchemeOf(f.manifest).IsRemote() {
-		bare, userinfo := login.Cut(f.manifest)
+		bare, userinfo := locator.CutLogin(f.manifest)
 		download.Source, download.Headers = &pb.Endpoint{Url: bare}, login.Add(download.GetHeaders(), userinfo)
 	} else if set.Manifest, err = readList(f.manifest); err != nil {
 		return nil, err

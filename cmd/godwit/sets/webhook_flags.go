@@ -8,6 +8,7 @@ import (
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // webhookFlags say what receiver a task calls, and how.
@@ -29,7 +30,7 @@ func (f *webhookFlags) add(cmd *cobra.Command) {
 
 // message returns the webhook of the flags.
 func (f *webhookFlags) message() (*pb.Webhook, error) {
-	bare, userinfo := login.Cut(f.url)
+	bare, userinfo := locator.CutLogin(f.url)
 	hook := &pb.Webhook{Url: bare}
 	if f.format != "" {
 		hook.Format = option.Enum[pb.Webhook_Format](pb.Webhook_Format_value, f.format).Enum()

@@ -5,12 +5,14 @@ import (
 	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // setFlags are what may be changed.
@@ -84,7 +86,7 @@ func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, err
 	}
 	userinfo := ""
 	if given.Changed("url") {
-		f.url, userinfo = login.Cut(f.url)
+		f.url, userinfo = locator.CutLogin(address.Complete(f.url))
 		r.Url = &f.url
 	}
 	if given.Changed("limit-rate") {

@@ -1,0 +1,36 @@
+package request
+
+import (
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// CheckReplacement checks that a URL from [locator.NormalizeReplacement] can take the place of the
+// source of a download or the destination of an upload: a new transfer could have it with the same
+// options.
+func CheckReplacement(s Spec, url string) *errcode.Error {
+	scheme := locator.SchemeOf(url)
+	switch {
+	case s.Direction == Upload && !scheme.HasHost():
+		return errcode.Invalid(errcode.URLScheme, "url", "an upload cannot be redirected to a folder or a bucket; create a new transfer")
+	case s.Direction == Upload:
+		s.Destination = url
+	case s.Outgoing.Spooled:
+		return errcode.Invalid(errcode.Field, "url", "the source is spooled content, which cannot be replaced; create a new transfer")
+	default:
+		s.Source, s.Mirrors = url, nil
+	}
+	steps := []func(*Spec) *errcode.Error{normalizeAccounts}
+	if !scheme.TakesHTTPOptions() { // a web server takes all options of the other kinds
+		steps = append(steps, normalizeEnds, checkStoredSource, checkFileServer, checkInPlace)
+	}
+	for _, step := range steps {
+		if err := step(&s); err != nil {
+			if err.Field == "source" || err.Field == "destination" {
+				err.Field = "url"
+			}
+			return err
+		}
+	}
+	return nil
+}
