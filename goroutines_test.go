@@ -81,13 +81,14 @@ func TestBareStartsAreFound(t *testing.T) {
 	}
 }
 
-type goroutineStart struct {
+// finding is a place in the code.
+type finding struct {
 	position token.Position
 	function string
 }
 
 // bareStarts returns where a file, or source if it is not nil, starts unsupervised goroutines.
-func bareStarts(t *testing.T, path string, source any) (found []goroutineStart) {
+func bareStarts(t *testing.T, path string, source any) (found []finding) {
 	t.Helper()
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
@@ -101,7 +102,7 @@ func bareStarts(t *testing.T, path string, source any) (found []goroutineStart) 
 		}
 		for n := range ast.Preorder(decl) {
 			if isBareStart(n) {
-				found = append(found, goroutineStart{files.Position(n.Pos()), name})
+				found = append(found, finding{files.Position(n.Pos()), name})
 			}
 		}
 	}

@@ -1,0 +1,177 @@
+package godwit_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"godwit/transfer/locator"
+)
+
+// notPlaces are the functions that compare the scheme of a URL that is no source or destination, with
+// what the URL is.
+var notPlaces = map[string]string{
+	"client/config.go baseURL":                       "the address of a godwit server",
+	"internal/network/proxy.go proxyPort":            "a proxy",
+	"internal/network/proxy.go parseProxy":           "a proxy",
+	"internal/network/egress/policy.go CheckWebhook": "a webhook",
+	"internal/network/tunnel.go newProxyDialer":      "a proxy",
+	"internal/webhook/webhook.go sameReceiver":       "a webhook",
+	"internal/webhook/webhook.go send":               "a webhook",
+	"internal/manifest/entry.go isHostPath":          "the heading of a column, such as fastq_ftp",
+	"node/otlp/environment.go fromEnvironment":       "the collector of traces",
+	"storage/s3/client.go newCore":                   "the address of an S3 server",
+	"storage/s3/config.go endpoint":                  "the address of an S3 server",
+	"node/config/statestore.go ParseStateStore":      "the state store",
+	"storage/s3/url.go ParseURL":                     "the state store",
+}
+
+// TestSchemesAreComparedInOneTable: code asks locator.SchemeOf what a place can do, so that a new
+// protocol needs one row in the table.
+func TestSchemesAreComparedInOneTable(t *testing.T) {
+	used := map[string]bool{}
+	err := filepath.WalkDir(".", func(path string, entry fs.DirEntry, err error) error {
+		switch name := entry.Name(); {
+		case err != nil:
+			return err
+		case entry.IsDir() && (strings.HasSuffix(name, "test") || slices.Contains([]string{".git", "testdata", "chaos", "bench"}, name)):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, ".pb.go"):
+			return nil
+		}
+		for _, c := range schemeComparisons(t, path, nil) {
+			key := filepath.ToSlash(path) + " " + c.function
+			if used[key] = true; notPlaces[key] == "" {
+				t.Errorf("%s: %s compares a scheme; ask locator.SchemeOf for a capability", c.position, c.function)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key := range notPlaces {
+		if !used[key] {
+			t.Errorf("the exception for %s is not needed", key)
+		}
+	}
+}
+
+func TestSchemeComparisonsAreFound(t *testing.T) {
+	for statement, want := range map[string]bool{
+		`_ = u.Scheme == "s3"`:                             true,
+		`_ = "https" != name`:                              true,
+		`_ = u.Scheme == s3Name`:                           true,
+		`_ = locator.SchemeOf(a).Name == other`:            true,
+		`switch name { case "x", "ftpes": }`:               true,
+		`_ = strings.HasPrefix(url, "sftp:")`:              true,
+		`_, _ = strings.CutPrefix(url, "file://")`:         true,
+		`_ = bytes.Contains(b, []byte("s3://"))`:           true,
+		`_ = slices.Contains([]string{"ftp", "x"}, name)`:  true,
+		`_ = map[string]int{"ftp": 21}[name]`:              true,
+		`_ = url[len("s3://"):]`:                           true,
+		`_ = "file://" + path`:                             true,
+		`_ = a.Scheme == b.Scheme`:                         false,
+		`_ = u.Scheme != ""`:                               false,
+		`_ = "http://" + host`:                             false,
+		`_ = errors.New("file://")`:                        false,
+		`_ = map[string]Backend{"ftp": ftp.New(settings)}`: false,
+	} {
+		source := `package p; const s3Name = "s3"; func f() {` + statement + `}`
+		if found := schemeComparisons(t, "p.go", source); (len(found) > 0) != want {
+			t.Errorf("%s: found %v", statement, found)
+		}
+	}
+}
+
+// schemeComparisons returns where a file, or source if it is not nil, compares a scheme.
+func schemeComparisons(t *testing.T, path string, source any) (found []finding) {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := schemeNames{}
+	for n := range ast.Preorder(file) {
+		if spec, ok := n.(*ast.ValueSpec); ok && spec.Type == nil && len(spec.Values) == len(spec.Names) {
+			for i, value := range spec.Values {
+				if _, literal := value.(*ast.BasicLit); literal && names.isScheme(value) {
+					names[spec.Names[i].Name] = true
+				}
+			}
+		}
+	}
+	for _, decl := range file.Decls {
+		name := "a variable"
+		if function, ok := decl.(*ast.FuncDecl); ok {
+			name = function.Name.Name
+		}
+		for n := range ast.Preorder(decl) {
+			if names.compares(n) {
+				found = append(found, finding{files.Position(n.Pos()), name})
+			}
+		}
+	}
+	return found
+}
+
+// schemeNames are the constants of a file that stand for a scheme.
+type schemeNames map[string]bool
+
+func (s schemeNames) compares(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		if n.Op == token.ADD {
+			return stringOf(n.X) == "file://" // locator.FileURL escapes the path
+		}
+		return (n.Op == token.EQL || n.Op == token.NEQ) && (s.isScheme(n.X) || s.isScheme(n.Y))
+	case *ast.CaseClause:
+		return slices.ContainsFunc(n.List, s.isScheme)
+	case *ast.IndexExpr:
+		_, literal := n.X.(*ast.CompositeLit)
+		return literal && s.isScheme(n.X)
+	case *ast.CallExpr:
+		qualifier, name := qualifiedName(n.Fun)
+		return (name == "len" || slices.Contains([]string{"strings", "bytes", "slices"}, qualifier)) && slices.ContainsFunc(n.Args, s.isScheme)
+	}
+	return false
+}
+
+// isScheme reports whether an expression is the name of a scheme, or a list or map of such names.
+func (s schemeNames) isScheme(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.BasicLit:
+		return locator.SchemeNamed(strings.TrimRight(stringOf(e), ":/")).Known()
+	case *ast.Ident:
+		return s[e.Name]
+	case *ast.CompositeLit:
+		return slices.ContainsFunc(e.Elts, s.isScheme)
+	case *ast.KeyValueExpr:
+		return s.isScheme(e.Key)
+	case *ast.CallExpr:
+		_, conversion := e.Fun.(*ast.ArrayType)
+		return conversion && s.isScheme(e.Args[0])
+	case *ast.SelectorExpr:
+		if call, ok := e.X.(*ast.CallExpr); ok && e.Sel.Name == "Name" {
+			_, name := qualifiedName(call.Fun)
+			return name == "SchemeOf" || name == "SchemeNamed"
+		}
+	}
+	return false
+}
+
+// stringOf returns the value of a string literal, and "" for any other expression.
+func stringOf(e ast.Expr) string {
+	if literal, ok := e.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+		text, _ := strconv.Unquote(literal.Value)
+		return text
+	}
+	return ""
+}
