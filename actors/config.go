@@ -42,6 +42,9 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
+	// RemoteRecords: each request to the state store takes time and costs money. The node then
+	// keeps summaries of ended records, and records progress less often.
+	RemoteRecords bool
 	// Backends read and write the sources and destinations of transfers.
 	Backends *backend.Resolver
 	// Buffers is the memory for content in flight, which the backends use too; 64 MiB by
@@ -119,6 +122,17 @@ type Config struct {
 	Ended *Ended
 	// Random is uniform in [0,1), for jitter; math/rand/v2 by default.
 	Random func() float64
+}
+
+// remoteCheckpoint is the shortest time between two records of progress in a remote state store.
+const remoteCheckpoint = 10 * time.Second
+
+// checkpoint returns the shortest time between two records of progress that the state store allows.
+func (c *Config) checkpoint() time.Duration {
+	if c.RemoteRecords {
+		return remoteCheckpoint
+	}
+	return 0
 }
 
 func (c Config) withDefaults() (Config, error) {

@@ -39,7 +39,7 @@ func (s *System) admissionConfig() admission.Config {
 func (s *System) registryConfig() *registry.Config {
 	return &registry.Config{
 		Self: ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation}, Alone: s.cfg.Peers == nil,
-		Records: s.records, Ended: s.cfg.Ended, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
+		Records: s.records, Ended: s.cfg.Ended, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
 		Hint: func(ctx context.Context, to Member) error {
 			return callPeer(ctx, s.cfg.Peers, to, kindOwners, &clusterpb.OwnersCall{}, &clusterpb.OwnersResult{})
 		},
@@ -76,7 +76,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 	}
 	return &shard.Config{
 		Config: job.Config{
-			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand,
+			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
 			Records: s.records, Stores: cfg.stores(), Resolver: cfg.Resolver,
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },

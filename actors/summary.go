@@ -20,7 +20,7 @@ type Summary struct {
 	Transfers, Attention map[string]int
 	// Received and Sent are in bytes a second.
 	Received, Sent int64
-	// Complete: every shard was counted.
+	// Complete: every shard was counted, and no count rests on an unverified summary.
 	Complete bool
 }
 
@@ -54,9 +54,10 @@ func (s *System) Summary(ctx context.Context) (Summary, error) {
 
 func sum(results []*clusterpb.StatusResult) Summary {
 	out := Summary{Transfers: map[string]int{}, Attention: map[string]int{}}
-	shards := 0
+	shards, unverified := 0, false
 	for _, r := range results {
 		shards += int(r.GetShards())
+		unverified = unverified || r.GetUnverified()
 		out.Received += r.GetReceived()
 		out.Sent += r.GetSent()
 		for status, n := range r.GetTransfers() {
@@ -66,7 +67,7 @@ func sum(results []*clusterpb.StatusResult) Summary {
 			out.Attention[code] += int(n)
 		}
 	}
-	out.Complete = shards == record.Shards
+	out.Complete = shards == record.Shards && !unverified
 	return out
 }
 

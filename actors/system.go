@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	cmap "github.com/orcaman/concurrent-map"
@@ -16,6 +17,7 @@ import (
 	"godwit/actors/crash"
 	"godwit/actors/fetch"
 	"godwit/actors/lease"
+	"godwit/actors/listing"
 	"godwit/actors/lists"
 	"godwit/actors/message"
 	"godwit/actors/ownership"
@@ -141,7 +143,7 @@ func newSystem(cfg Config) *System {
 	s.cfg, s.owners, s.readers = cfg, &ownership.Directory{}, &fetch.Readers{}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
 	s.lists = lists.New(s.listsConfig())
-	s.sharing = share.New(share.Config{Lead: s.askLeader, Read: s.recorded, Stores: cfg.stores()})
+	s.sharing = share.New(share.Config{Lead: s.askLeader, Read: s.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
 	s.nodes = &ownership.Nodes{Records: cfg.Records, Prefix: lease.Prefix, PortClosed: cfg.PortClosed}
 	return s
 }
@@ -188,6 +190,7 @@ func (s *System) Stop(ctx context.Context) error {
 	if s.cfg.Brief {
 		s.deleteExpired(ctx)
 	}
+	s.flushSummaries(ctx)
 	s.closed.Store(true)
 	_, err := s.ask(ctx, s.registry, &message.StopAll{})
 	if err == nil {
@@ -196,6 +199,19 @@ func (s *System) Stop(ctx context.Context) error {
 	}
 	s.shutdown()
 	return err
+}
+
+// flushTimeout bounds the wait for a slow store when summaries are written at a stop.
+const flushTimeout = time.Second
+
+// flushSummaries writes the summaries of records that have just ended in large numbers, so that
+// the next owners need not read them.
+func (s *System) flushSummaries(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	if summaries, err := askFor[*listing.Summaries](ctx, s, s.registry, &registry.FindSummaries{}); err == nil {
+		summaries.Flush(ctx)
+	}
 }
 
 // shutdown ends all actors, the transfers' without any record.

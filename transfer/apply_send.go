@@ -181,7 +181,8 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 	m.progressed()
 	unrecorded := m.Session.Offset - m.PersistedBytes
-	if m.c.Now.Sub(m.Persisted) >= sendCheckpoint || m.closedOnServer() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
+	due := m.c.Now.Sub(m.Persisted) >= max(sendCheckpoint, m.Traits.Checkpoint)
+	if due || m.closedOnServer() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
 		m.persist()
 	}
 }

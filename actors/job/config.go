@@ -28,8 +28,10 @@ type Config struct {
 	Alone   bool
 	// OnDemand: transfers of an earlier incarnation are paused until a user resumes them.
 	OnDemand bool
-	Records  *record.Store
-	Stores   places.Stores
+	// Checkpoint is the shortest time between two records of progress, whatever the destination.
+	Checkpoint time.Duration
+	Records    *record.Store
+	Stores     places.Stores
 	// Resolver may be nil.
 	Resolver Resolver
 	Meter    Meter

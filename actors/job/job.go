@@ -216,7 +216,11 @@ func (t *job) OnResult(ctx actor.Context, msg any) {
 // OnIdle implements owner.Logic.
 func (t *job) OnIdle(ctx actor.Context, lastSeen int) {
 	if t.state.Settled() && !t.awaitsTrial() {
-		ctx.Request(t.Reports, &Idle{ID: t.ID, LastSeen: lastSeen})
+		idle := &Idle{ID: t.ID, LastSeen: lastSeen}
+		if t.state.Phase.Terminal() && t.recorded == t.state.Phase {
+			idle.EndedVersion = t.rec.Version
+		}
+		ctx.Request(t.Reports, idle)
 	}
 }
 
@@ -250,6 +254,7 @@ func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if store := t.store(); store != nil {
 		t.state.Traits = places.Traits(store)
 	}
+	t.state.Traits.Checkpoint = max(t.state.Traits.Checkpoint, t.cfg.Checkpoint)
 	t.epoch = t.rec.Envelope.Epoch
 	mine := owner.GetNode() == t.cfg.Self.Node && owner.GetIncarnation() == t.cfg.Self.Incarnation && !owner.GetReleased()
 	if !mine {

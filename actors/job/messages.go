@@ -3,6 +3,7 @@ package job
 import (
 	"time"
 
+	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
@@ -26,6 +27,8 @@ type Changed struct{ State *transfer.State }
 type Idle struct {
 	ID       string
 	LastSeen int
+	// EndedVersion is the version of its record if that has ended.
+	EndedVersion storage.Version
 }
 
 // Released reports that the transfer was released: its actor can be stopped after its pending

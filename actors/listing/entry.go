@@ -13,7 +13,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Entry is what a node keeps in memory of a transfer. There may be a million of them.
+// Entry is what a node keeps in memory of a transfer. There may be a million of them. Fields that
+// matter after the end of a transfer are also in its [Summary].
 type Entry struct {
 	ID string
 	// common has values that many transfers share, which are in memory only once.

@@ -139,6 +139,16 @@ func (x *Index) Close() {
 	x.meter = nil
 }
 
+// Len returns the number of transfers.
+func (x *Index) Len() (n int) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, entries := range x.shards {
+		n += len(entries)
+	}
+	return n
+}
+
 // Entry returns the entry of a transfer, nil if there is none.
 func (x *Index) Entry(id string) *Entry {
 	x.mu.Lock()

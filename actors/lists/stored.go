@@ -10,6 +10,7 @@ import (
 	"godwit/actors/listing"
 	"godwit/actors/record"
 	"godwit/panics"
+	"godwit/storage"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
@@ -65,16 +66,19 @@ func (l *Lists) listStored(ctx context.Context, shards []int, q listing.Query) (
 func (l *Lists) storedIDs(ctx context.Context, shards []int) (ids []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
-	listings := make(chan map[int][]string)
+	listings := make(chan map[int][]storage.Listed)
 	listed := panics.Start(ctx, func() error {
 		defer close(listings)
-		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]string) { listings <- found })
+		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]storage.Listed) { listings <- found })
 		return nil
 	})
 	for found := range listings {
-		for _, keys := range found {
-			transfers, _ := record.SplitKeys(keys)
-			ids = append(ids, transfers...)
+		for _, listed := range found {
+			for _, l := range listed {
+				if at := record.AddressOf(l.Key); at.Kind == record.KindTransfer {
+					ids = append(ids, at.ID)
+				}
+			}
 		}
 	}
 	if err := <-listed; err != nil {

@@ -37,6 +37,9 @@ func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 	return e.due
 }
 
+// Finished returns the end for which At was last called.
+func (e *Expiry) Finished() time.Time { return e.finished }
+
 // expiryFrom returns until when something is kept that is first seen now. An end in the future
 // counts as now.
 func expiryFrom(finished, now time.Time, k Retention) time.Time {

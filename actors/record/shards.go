@@ -6,7 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/retry"
 	"godwit/panics"
+	"godwit/storage"
 )
 
 // parallelLists is how many lists are requested in parallel if there is more than one page.
@@ -15,7 +17,7 @@ const parallelLists = 32
 // EachShard calls visit with the keys of all given shards, which must be sorted, page by page.
 // Usually the first call lists everything, and the rest is listed in parallel. Shards are only
 // left out if ctx ends.
-func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found map[int][]string)) {
+func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
 	page := func(shards []int) (rest []int) {
 		found, rest := w.listShards(ctx, shards)
 		if found != nil {
@@ -41,25 +43,22 @@ func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found ma
 
 // listShards lists the keys of the first shard, and of those after it that are in the same page;
 // rest are the others. It finds nothing only if ctx ends.
-func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]string, rest []int) {
-	keys, err := w.List(ctx, "shards/", ShardFolder(shards[0]))
+func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]storage.Listed, rest []int) {
+	keys, err := w.listVersions(ctx, "shards/", ShardFolder(shards[0]))
 	if err != nil {
 		return nil, nil
 	}
 	end := Shards // the first shard of which there may be more
 	if len(keys) == ListPage {
-		end = ShardOfKey(keys[ListPage-1])
+		end = ShardOfKey(keys[ListPage-1].Key)
 	}
 	if end <= shards[0] {
-		folder := ShardFolder(shards[0])
-		for more := keys; len(more) == ListPage; keys = append(keys, more...) {
-			if more, err = w.List(ctx, folder, keys[len(keys)-1]); err != nil {
-				return nil, nil
-			}
+		if keys, err = w.listRest(ctx, shards[0], keys); err != nil {
+			return nil, nil
 		}
 		end = shards[0] + 1
 	}
-	found = map[int][]string{}
+	found = map[int][]storage.Listed{}
 	for i, n := range shards {
 		if n >= end {
 			rest = shards[i:]
@@ -68,12 +67,58 @@ func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]s
 		found[n] = nil
 	}
 	for _, key := range keys {
-		n := ShardOfKey(key)
+		n := ShardOfKey(key.Key)
 		if _, wanted := found[n]; wanted {
 			found[n] = append(found[n], key)
 		}
 	}
 	return found, rest
+}
+
+// parallelFolders is how many folders of shards are listed in parallel.
+const parallelFolders = 64
+
+// EachFolder is EachShard with one request for each shard, in the given order. That is faster for
+// a small part of a large store, because no keys of other shards are listed.
+func (w *Store) EachFolder(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
+	var listings errgroup.Group
+	listings.SetLimit(parallelFolders)
+	for _, n := range shards {
+		listings.Go(panics.Func(ctx, func() error {
+			keys, err := w.listVersions(ctx, ShardFolder(n), "")
+			if err == nil {
+				keys, err = w.listRest(ctx, n, keys)
+			}
+			if err == nil { // otherwise ctx has ended
+				visit(map[int][]storage.Listed{n: keys})
+			}
+			return nil
+		}))
+	}
+	panics.Raise(listings.Wait())
+}
+
+// listRest appends the remaining keys of a shard to its first page.
+func (w *Store) listRest(ctx context.Context, shard int, keys []storage.Listed) (_ []storage.Listed, err error) {
+	for more := keys; len(more) == ListPage; keys = append(keys, more...) {
+		if more, err = w.listVersions(ctx, ShardFolder(shard), keys[len(keys)-1].Key); err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// listVersions returns a page of keys with their versions; it fails only when ctx ends.
+func (w *Store) listVersions(ctx context.Context, prefix, after string) ([]storage.Listed, error) {
+	for failures := 1; ; failures++ {
+		keys, err := w.Records.ListVersions(ctx, prefix, after, ListPage)
+		if err == nil {
+			return keys, ctx.Err()
+		}
+		if err := retry.Wait(ctx, failures, w.Random); err != nil {
+			return nil, err
+		}
+	}
 }
 
 // SplitKeys separates the keys of transfers and entities.

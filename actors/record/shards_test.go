@@ -10,15 +10,15 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// countedLists counts the calls of List.
+// countedLists counts the calls of ListVersions.
 type countedLists struct {
 	storage.RecordStore
 	lists int
 }
 
-func (c *countedLists) List(ctx context.Context, prefix, after string, limit int) ([]string, error) {
+func (c *countedLists) ListVersions(ctx context.Context, prefix, after string, limit int) ([]storage.Listed, error) {
 	c.lists++
-	return c.RecordStore.List(ctx, prefix, after, limit)
+	return c.RecordStore.ListVersions(ctx, prefix, after, limit)
 }
 
 // TestListShards lists shards of all sizes: each key once, of those that were asked
@@ -47,9 +47,10 @@ func TestListShards(t *testing.T) {
 		store.lists = 0
 		seen := 0
 		for rest := asked; len(rest) > 0; {
-			var found map[int][]string
+			var found map[int][]storage.Listed
 			found, rest = w.listShards(t.Context(), rest)
-			for n, keys := range found {
+			for n, listed := range found {
+				keys, _ := storage.KeysOf(listed, nil)
 				if !slices.Equal(keys, want[n]) {
 					t.Errorf("shard %d has %d keys, want %d", n, len(keys), len(want[n]))
 				}

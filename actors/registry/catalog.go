@@ -63,6 +63,7 @@ func (r *registry) onStatus(ctx actor.Context) {
 		if run.state >= shardReady {
 			out.Shards++
 		}
+		out.Unverified = out.Unverified || run.unverified
 	}
 	ctx.Respond(out)
 }

@@ -22,7 +22,9 @@ type Config struct {
 	Records *record.Store
 	// Ended are transfers whose records are only read when they are needed; nil for none.
 	Ended *listing.Ended
-	Nodes *ownership.Nodes
+	// Summarize: summaries of ended records are kept in the store, and read in place of the records.
+	Summarize bool
+	Nodes     *ownership.Nodes
 	// Owners receives the owners of all shards.
 	Owners *ownership.Directory
 	// Hint tells a member that the table of owners has changed.

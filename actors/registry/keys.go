@@ -6,7 +6,10 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/listing"
+	"godwit/actors/record"
 	"godwit/actors/scope"
+	"godwit/storage"
 )
 
 // The keys of a shard are listed before it is used. Most shards of most stores are empty, so one
@@ -18,7 +21,7 @@ type (
 	keysListed struct {
 		scope  *scope.Scope
 		number int
-		keys   map[int][]string
+		keys   map[int]listing.Contents
 	}
 )
 
@@ -30,12 +33,30 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 	slices.Sort(shards)
 	r.listings++
 	current, number, self, root := r.lists, r.listings, ctx.Self(), ctx.ActorSystem().Root
+	each, summaries := r.cfg.Records.EachShard, r.summaries
+	if r.listsByFolder(len(shards)) {
+		each = r.cfg.Records.EachFolder
+		later := slices.DeleteFunc(slices.Clone(shards), func(n int) bool { return r.urgent[n] })
+		shards = append(slices.DeleteFunc(shards, func(n int) bool { return !r.urgent[n] }), later...)
+	}
 	current.Go(ctx, func(c context.Context) any {
-		r.cfg.Records.EachShard(c, shards, func(found map[int][]string) {
-			root.Send(self, &keysListed{scope: current, number: number, keys: found})
+		contentsOf := summaries.Read(c, shards)
+		each(c, shards, func(found map[int][]storage.Listed) {
+			msg := &keysListed{scope: current, number: number, keys: map[int]listing.Contents{}}
+			for n, listed := range found {
+				msg.keys[n] = contentsOf(n, listed)
+			}
+			root.Send(self, msg)
 		})
 		return nil
 	})
+}
+
+// listsByFolder reports whether some new shards are a small part of a store with more than one
+// page of keys, as estimated from the other shards of this node.
+func (r *registry) listsByFolder(shards int) bool {
+	others := len(r.shards) - shards
+	return shards <= record.Shards/4 && others > 0 && r.index.Len()*record.Shards/others > record.ListPage
 }
 
 // onKeysListed starts to load the records of new shards.
@@ -43,16 +64,17 @@ func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
 	if msg.scope != r.lists {
 		return // of shards that were fenced
 	}
-	for n, keys := range msg.keys {
+	for n, found := range msg.keys {
 		run := r.shards[n]
 		if run == nil || run.state != shardListing || msg.number < run.listing { // from before another node had the shard
 			continue
 		}
-		switch keys := r.leaveUnread(run, keys); {
-		case len(keys) == 0:
+		r.summaries.Acquire(n, &found)
+		switch keys := r.leaveUnread(run, found.Keys); {
+		case len(keys)+len(found.Ended) == 0:
 			run.state = shardReady
 		default:
-			run.state, run.keys = shardLoading, keys
+			run.state, run.keys, run.ended = shardLoading, keys, found.Ended
 			r.loading = append(r.loading, n)
 		}
 	}

@@ -136,6 +136,7 @@ func (r *registry) stopShard(ctx actor.Context, n int) {
 // ended removes a shard whose work has ended.
 func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	delete(r.shards, n)
+	r.summaries.Release(n)
 	switch {
 	case r.stopping || r.fenced:
 	case run.restart:

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"log/slog"
 
@@ -54,6 +55,8 @@ type registry struct {
 	held        []message.Held
 	// index has all transfers of this node.
 	index *listing.Index
+	// summaries has its ended records, or is nil.
+	summaries *listing.Summaries
 	// stopWaiters are answered when all shards have stopped.
 	stopWaiters []*actor.PID
 	fenced      bool
@@ -72,6 +75,8 @@ type (
 	allStopped struct{}
 	// Status is answered with a clusterpb.StatusResult.
 	Status struct{}
+	// FindSummaries is answered with the *listing.Summaries of this incarnation.
+	FindSummaries struct{}
 )
 
 // New returns the producer of a node's registry.
@@ -101,6 +106,15 @@ func (r *registry) reset() {
 func (r *registry) configure(ctx actor.Context) {
 	r.shardConfig = r.cfg.Shards(r.self, ctx.Self())
 	r.shardConfig.Index = r.index
+	if r.cfg.Summarize {
+		summaries := listing.NewSummaries(r.cfg.Records)
+		r.summaries, r.shardConfig.Summaries = summaries, summaries
+		r.shardConfig.Verifying = make(chan struct{}, parallelVerifications)
+		r.lists.Go(ctx, func(c context.Context) any {
+			summaries.Run(c)
+			return nil
+		})
+	}
 }
 
 func (r *registry) Receive(ctx actor.Context) {

@@ -17,6 +17,7 @@ import (
 	"godwit/actors/listing"
 	"godwit/actors/message"
 	"godwit/actors/ownership"
+	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/registry"
 	"godwit/actors/scope"
@@ -69,6 +70,7 @@ func inRegistryWith(t *testing.T, ended *listing.Ended, test func(w *fixture)) {
 				return &shard.Config{
 					Config: job.Config{
 						Self: self, Alone: true, Started: time.Now(), Records: w.records, Logger: quiet, Random: w.records.Random, NewScope: newScope, Admission: nobody,
+						Stores:        places.Stores{Backends: actorstest.Backends(nil, nil)},
 						HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 						Publish:       func(string, *record.Snapshot) {}, Links: bandwidth.New(), Cordoned: func() bool { return false },
 					},

@@ -11,6 +11,7 @@ import (
 	"godwit/actors/message"
 	"godwit/actors/record"
 	"godwit/actors/sets"
+	"godwit/actors/shard"
 )
 
 // Groups and tasks in the registry, and members of groups.
@@ -60,6 +61,10 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.onStatus(ctx)
 	case *ordersReceived:
 		r.onOrders(ctx, msg)
+	case *shard.Verified:
+		r.onShardVerified(ctx, msg)
+	case *FindSummaries:
+		ctx.Respond(r.summaries)
 	case *interrupted:
 		r.onInterrupted(msg)
 	}

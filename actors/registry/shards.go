@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"godwit/actors/listing"
 	"godwit/actors/message"
 	"godwit/actors/record"
 	"godwit/actors/shard"
@@ -14,6 +15,9 @@ import (
 
 // parallelLoads is how many shards load their records in parallel, to limit the load on the store.
 const parallelLoads = 32
+
+// parallelVerifications is how many shards read the records of unverified summaries in parallel.
+const parallelVerifications = 16
 
 // shardState is the state of a shard on this node.
 type shardState int
@@ -40,6 +44,9 @@ type shardRow struct {
 	// whose records are not loaded yet.
 	listing int
 	keys    []string
+	// ended are the summaries that replace the other records. unverified: some may be outdated.
+	ended      []listing.Summary
+	unverified bool
 	// unread are the keys of records that are only read when they are needed; readsRest: they are
 	// being read.
 	unread    []string
@@ -118,8 +125,8 @@ func (r *registry) permit(ctx actor.Context, n int) {
 	run := r.shards[n]
 	run.permitted = true
 	r.permits++
-	ctx.Send(r.actorOf(ctx, n, run), &shard.Load{Keys: run.keys})
-	run.keys = nil
+	ctx.Send(r.actorOf(ctx, n, run), &shard.Load{Keys: run.keys, Ended: run.ended})
+	run.keys, run.ended = nil, nil
 }
 
 // endLoading removes a shard from the queue, or takes its permit back.
@@ -143,10 +150,16 @@ func (r *registry) onShardLoaded(ctx actor.Context, msg *shard.Loaded) {
 		return
 	}
 	r.endLoading(msg.Shard, run)
-	run.state, run.readsRest = shardReady, false
+	run.state, run.readsRest, run.unverified = shardReady, false, msg.Unverified
 	r.load(ctx)
 	if len(r.loading)+r.permits == 0 {
 		r.releaseHeld(ctx)
+	}
+}
+
+func (r *registry) onShardVerified(ctx actor.Context, msg *shard.Verified) {
+	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
+		run.unverified = false
 	}
 }
 

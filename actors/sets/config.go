@@ -15,6 +15,7 @@ import (
 	"godwit/actors/sets/delivery"
 	"godwit/actors/sets/requests"
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
 	"godwit/transfer/errcode"
 )
 
@@ -99,6 +100,8 @@ type (
 		Absent   bool
 		// Until is when it has something to do, zero for never.
 		Until time.Time
+		// Version is that of its record.
+		Version storage.Version
 	}
 	// Lost reports that another owner has written the record.
 	Lost struct{ At record.Address }

@@ -158,7 +158,7 @@ func (e *entity) OnResult(ctx actor.Context, msg any) {
 // OnIdle implements owner.Logic.
 func (e *entity) OnIdle(ctx actor.Context, lastSeen int) {
 	if idle, until := e.logic.idle(); idle {
-		ctx.Request(e.Reports, &Idle{At: e.At, LastSeen: lastSeen, Absent: e.rec.Version == "", Until: until})
+		ctx.Request(e.Reports, &Idle{At: e.At, LastSeen: lastSeen, Absent: e.rec.Version == "", Until: until, Version: e.rec.Version})
 	}
 }
 

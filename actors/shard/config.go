@@ -26,6 +26,11 @@ type Config struct {
 	Pool *scope.Pool
 	// Index has all transfers of the node.
 	Index Index
+	// Summaries has the ended records of the node; it may be nil.
+	Summaries *listing.Summaries
+	// Verifying has an element for each shard that reads the records of unverified summaries; its
+	// capacity is their limit.
+	Verifying chan struct{}
 	// ReadTimeout is the timeout for reading the record of an unknown transfer.
 	ReadTimeout time.Duration
 }
@@ -40,10 +45,18 @@ type Index interface {
 
 // Messages between shards and their registry.
 type (
-	// Loaded reports that a shard has loaded all its transfers.
-	Loaded struct{ Shard int }
+	// Loaded reports that a shard has loaded all its transfers. Unverified: [Verified] will follow.
+	Loaded struct {
+		Shard      int
+		Unverified bool
+	}
+	// Verified reports that a shard has read the records of all unverified summaries.
+	Verified struct{ Shard int }
 	// Empty reports that a shard has released everything. It still answers pending requests.
 	Empty struct{ Shard int }
-	// Load makes a shard load the records with these keys.
-	Load struct{ Keys []string }
+	// Load makes a shard load the records with these keys, and add those that have ended.
+	Load struct {
+		Keys  []string
+		Ended []listing.Summary
+	}
 )

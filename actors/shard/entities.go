@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// entityRow is a group or a task of the shard. Each gets an actor when the shard is loaded, unlike
-// transfers, of which there may be very many.
+// entityRow is a group or a task of the shard. Each gets an actor when the shard is loaded,
+// unless a summary says that it has ended.
 type entityRow struct {
 	child
 	at record.Address
@@ -133,6 +133,7 @@ func (s *shard) onEntityIdle(ctx actor.Context, msg *sets.Idle) {
 	r.stop(ctx)
 	ctx.Send(s.cfg.Registry, &sets.Listed{At: msg.At, Gone: msg.Absent})
 	r.absent = msg.Absent
+	s.summarizeEntity(r, msg)
 	r.schedule(ctx, msg.Until)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/listing"
 	"godwit/actors/ownership"
@@ -14,6 +15,7 @@ import (
 	"godwit/actors/scope"
 	"godwit/actors/sets"
 	"godwit/panics"
+	"godwit/storage"
 	"godwit/transfer/errcode"
 )
 
@@ -32,11 +34,14 @@ type (
 		entry     listing.Entry
 		owner     *ownership.Owner
 		mayResume bool
+		// endedVersion is the version of the record if the transfer has ended and has no work left.
+		endedVersion storage.Version
 	}
 	// recordsListed has the records of a loaded shard.
 	recordsListed struct {
 		records  []listed
 		entities []record.Address
+		ended    []listing.Summary
 	}
 	// recordsRead has records that were read again.
 	recordsRead struct{ records []listed }
@@ -53,6 +58,8 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 		s.onLoadPermit(ctx, msg)
 	case *recordsListed:
 		s.onListed(ctx, msg)
+	case *recordsVerified:
+		s.onVerified(ctx, msg)
 	case *recordsRead:
 		s.onRead(ctx, msg)
 	case *ownersDue:
@@ -70,18 +77,25 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 func (s *shard) onLoadPermit(ctx actor.Context, msg *Load) {
 	s.scope.Go(ctx, func(c context.Context) any {
 		transfers, entities := record.SplitKeys(msg.Keys)
-		return &recordsListed{records: s.readEntries(c, transfers), entities: entities}
+		return &recordsListed{records: s.readEntries(c, transfers), entities: entities, ended: msg.Ended}
 	})
 }
 
-// readEntries reads records, except those that were deleted meanwhile.
+// parallelReads is how many records a shard reads in parallel while it loads.
+const parallelReads = 4
+
 func (s *shard) readEntries(ctx context.Context, ids []string) []listed {
-	var out []listed
-	for _, id := range ids {
-		if l := s.readEntry(ctx, id); l.entry.Fault == nil || l.entry.Fault.Code != errcode.NotFound {
-			out = append(out, l)
-		}
+	out := make([]listed, len(ids))
+	var reads errgroup.Group
+	for first := range min(parallelReads, len(ids)) {
+		reads.Go(panics.Func(ctx, func() error {
+			for i := first; i < len(ids); i += parallelReads {
+				out[i] = s.readEntry(ctx, ids[i])
+			}
+			return nil
+		}))
 	}
+	panics.Raise(reads.Wait())
 	return out
 }
 
@@ -106,6 +120,9 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	state := rec.State()
 	record.UseMonotonicClock(state, time.Now())
 	l.entry = listing.EntryOf(state)
+	if l.entry.Terminal() && !l.entry.NeedsCleanup {
+		l.endedVersion = rec.Version
+	}
 	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)
 	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
 	if s.cfg.HasOtherOwner(ctx, rec) {
@@ -116,21 +133,27 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 
 func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
 	for _, l := range msg.records {
-		if _, ok := s.transfers[l.entry.ID]; ok {
-			continue
-		}
-		t := &transferRow{child: child{fault: l.entry.Fault}}
-		s.transfers[l.entry.ID] = t
-		if t.fault != nil {
-			s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
-		}
-		s.applyRecord(ctx, t, l)
+		s.addRecord(ctx, l)
 	}
 	for _, at := range msg.entities {
 		ctx.Send(s.cfg.Registry, &sets.Listed{At: at})
 		s.start(ctx, s.findOrAdd(at))
 	}
-	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number})
+	unverified := s.addSummaries(ctx, msg.ended)
+	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number, Unverified: unverified})
+}
+
+// addRecord adds a transfer from its record, unless it is known or was deleted meanwhile.
+func (s *shard) addRecord(ctx actor.Context, l listed) {
+	if _, ok := s.transfers[l.entry.ID]; ok || l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound {
+		return
+	}
+	t := &transferRow{child: child{fault: l.entry.Fault}}
+	s.transfers[l.entry.ID] = t
+	if t.fault != nil {
+		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
+	}
+	s.applyRecord(ctx, t, l)
 }
 
 // applyRecord sets the entry of a transfer from its record, and starts what the transfer needs if
@@ -147,6 +170,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 		t.entry.Pause()
 	}
 	s.cfg.Index.Put(t.entry)
+	s.summarize(t, l.endedVersion)
 	s.scheduleExpiry(ctx, t)
 	s.scheduleWake(ctx, t)
 	s.reportEndAgain(t.entry)

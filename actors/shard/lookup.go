@@ -54,7 +54,10 @@ func (s *shard) readOnce(ctx context.Context, id string) listed {
 func (s *shard) onLookedUp(ctx actor.Context, msg *lookedUp) {
 	waiting := s.lookups[msg.id]
 	delete(s.lookups, msg.id)
-	t, known := s.transfers[msg.id]
+	if !s.leaving {
+		s.dropUnverified(msg.record)
+	}
+	t, known := s.known(msg.id)
 	err := msg.failed()
 	switch {
 	case s.leaving:

@@ -20,7 +20,9 @@ func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx,
 
 func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
 	if t, ok := s.transfers[msg.ID]; ok {
-		if !s.createdTwice(ctx, t, msg, sender) {
+		if t.unverified {
+			s.lookUp(ctx, msg.ID, msg, sender)
+		} else if !s.createdTwice(ctx, t, msg, sender) {
 			s.deliver(ctx, t, msg, sender)
 		}
 		return
@@ -147,7 +149,7 @@ func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWrit
 
 // onGet answers from the running actor, or from the record without starting one.
 func (s *shard) onGet(ctx actor.Context, msg *message.Get) {
-	t, ok := s.transfers[msg.ID]
+	t, ok := s.known(msg.ID)
 	if !ok {
 		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
 		return

@@ -104,7 +104,7 @@ func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
 	var out []*transferRow
 	for _, t := range s.transfers {
 		switch e := t.entry; {
-		case e.Finished().IsZero() || t.otherOwner != nil || t.fault != nil || t.purged:
+		case e.Finished().IsZero() || t.otherOwner != nil || t.fault != nil || t.purged || t.unverified:
 		default:
 			due := t.due(now, s.cfg.Sets.Retention)
 			if due.Before(now) {
@@ -121,6 +121,7 @@ func (s *shard) expired(now time.Time, next *time.Time) []*transferRow {
 func (s *shard) onPurged(ctx actor.Context, msg *job.Purged) {
 	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
 		t.purged = true
+		s.forgetSummary(msg.ID)
 		s.cfg.Index.Remove(t.entry)
 		t.poison(ctx)
 	}

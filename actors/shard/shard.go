@@ -84,6 +84,9 @@ type transferRow struct {
 	wakeQueued bool
 	// purged: its record is deleted, and it is removed when its actor has ended.
 	purged bool
+	// unverified: its entry is from a summary that may be outdated, so it gets no actor until its
+	// record was read.
+	unverified bool
 }
 
 // edit returns a copy of the entry that may be changed until the index gets it.
@@ -248,7 +251,7 @@ func (s *shard) refusal(t *transferRow) *errcode.Error {
 }
 
 func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
-	t, ok := s.transfers[msg.TransferID()]
+	t, ok := s.known(msg.TransferID())
 	if !ok {
 		s.lookUp(ctx, msg.TransferID(), msg, ctx.Sender())
 		return
@@ -279,6 +282,9 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	}
 	before, now := t.entry, listing.EntryOf(msg.State)
 	t.entry = &now
+	if before.Terminal() {
+		s.forgetSummary(before.ID)
+	}
 	t.retried = t.retried && t.entry.Terminal()
 	switch {
 	case before.CompletionGroup() == t.entry.CompletionGroup():
@@ -332,6 +338,7 @@ func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
 	if t.entry.Terminal() {
 		t.crashes = 0
 	}
+	s.summarize(t, msg.EndedVersion)
 	t.retried = false
 	t.stop(ctx)
 	s.endWake(ctx, t)

@@ -23,7 +23,7 @@ import (
 // onTurn applies a decision of the group. A running transfer that loses its turn stops at once and
 // waits again; its bytes are kept.
 func (s *shard) onTurn(ctx actor.Context, msg *message.TurnRequest) {
-	t, ok := s.transfers[msg.ID]
+	t, ok := s.known(msg.ID)
 	if !ok {
 		s.lookUp(ctx, msg.ID, msg, ctx.Sender())
 		return

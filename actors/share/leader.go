@@ -15,6 +15,8 @@ const (
 	// minPollInterval and maxPollInterval limit the time until an unchanged record is read again.
 	minPollInterval = 10 * time.Millisecond
 	maxPollInterval = 500 * time.Millisecond
+	// pollsPerCheckpoint limits the reads of a state store in which progress is recorded seldom.
+	pollsPerCheckpoint = 20
 	// awaitTimeout is the limit for one call of Await, so that a transfer can be stopped.
 	awaitTimeout = time.Second
 	// stuckTimeout is how long a leader may make no progress. If progress is recorded less often,
@@ -26,7 +28,8 @@ const (
 // Await implements [fetch.Follower].
 func (s *source) Await(ctx context.Context, offset int64) bool {
 	began := time.Now()
-	for wait := minPollInterval; ; wait = min(2*wait, maxPollInterval) {
+	first := min(max(minPollInterval, s.cfg.Checkpoint/pollsPerCheckpoint), maxPollInterval)
+	for wait := first; ; wait = min(2*wait, maxPollInterval) {
 		leader := s.Leader()
 		if leader == "" || s.Has(offset) {
 			return true // there is no leader, or no need to wait
@@ -78,7 +81,7 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 func (s *source) isStuck(v *view) bool {
 	limit := stuckTimeout
 	if v != nil {
-		limit = max(limit, stuckCheckpoints*v.store.Limits().Checkpoint)
+		limit = max(limit, stuckCheckpoints*max(v.store.Limits().Checkpoint, s.cfg.Checkpoint))
 	}
 	return time.Since(time.Unix(0, s.progressAt.Load())) > limit
 }

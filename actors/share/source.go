@@ -23,6 +23,8 @@ type Config struct {
 	// Read reads the record of a transfer.
 	Read   func(ctx context.Context, id string) (*transfer.State, *errcode.Error)
 	Stores places.Stores
+	// Checkpoint is the shortest time between two records of progress, whatever the destination.
+	Checkpoint time.Duration
 }
 
 // maxBuffers is how many transfers copy at a time.

@@ -107,3 +107,43 @@ func TestLongListInCluster(t *testing.T) {
 		wantEachReadOnce("after a node has joined")
 	})
 }
+
+// TestWatchEndsWithItsList: with a slow store, the end of a watch does not wait for one read after
+// another, and a transfer that has completed meanwhile is not read.
+func TestWatchEndsWithItsList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const count, delay = 1000, 100 * time.Millisecond
+		completed := func(id string) *record.Snapshot {
+			return &record.Snapshot{State: transfer.State{Phase: transfer.PhaseCompleted, Finished: time.Now(), Spec: request.Spec{ID: id}}}
+		}
+		var read atomic.Int64
+		h := New(Config{
+			Get: func(_ context.Context, id string) (*record.Snapshot, error) {
+				read.Add(1)
+				time.Sleep(delay)
+				return completed(id), nil
+			},
+			Ask: func(context.Context, placement.Member, *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
+				panic("there are no other nodes")
+			},
+		})
+		defer h.Close()
+		var ids []string
+		for i := range count {
+			ids = append(ids, fmt.Sprint(i))
+		}
+		w := h.Watch(ids)
+		defer w.Close()
+		time.Sleep(time.Second)
+		for _, id := range ids[:count/2] {
+			h.Publish(id, completed(id))
+		}
+		began, seen := time.Now(), map[string]bool{}
+		for snap, err := w.Next(t.Context()); err == nil; snap, err = w.Next(t.Context()) {
+			seen[snap.State.Spec.ID] = true
+		}
+		if took := time.Since(began); len(seen) != count || read.Load() != count/2 || took > 2*time.Second {
+			t.Errorf("%d of %d transfers delivered after %v and %d reads", len(seen), count, took, read.Load())
+		}
+	})
+}

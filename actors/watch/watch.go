@@ -7,8 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"godwit/actors/record"
 	"godwit/actors/retry"
+	"godwit/panics"
+	"godwit/transfer"
 )
 
 // In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
@@ -25,6 +29,14 @@ const (
 	batchDelay   = 200 * time.Millisecond
 )
 
+// parallelReads is how many transfers a watch reads in parallel.
+const parallelReads = 32
+
+type readResult struct {
+	snap *record.Snapshot
+	err  error
+}
+
 // Watch delivers the current state of transfers and all changes. It is not safe for concurrent
 // use.
 type Watch struct {
@@ -32,6 +44,8 @@ type Watch struct {
 	reader *reader[*record.Snapshot]
 	// unread are the ids whose current state must be read.
 	unread []string
+	// read has the results for those that were read and are not delivered yet.
+	read []readResult
 	// skipQueued: queued ones among them need not be delivered.
 	skipQueued bool
 	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
@@ -47,8 +61,8 @@ type Watch struct {
 	// reread receives when changes may have been missed.
 	reread chan struct{}
 	timer  *time.Ticker
-	// lastRead is when the watch began to read its transfers the last time.
-	lastRead time.Time
+	// began is when the watch was created, lastRead when it last began to read its transfers.
+	began, lastRead time.Time
 	// keepsRunning: a watched transfer runs only while it is followed, so its node must be told
 	// regularly.
 	keepsRunning bool
@@ -58,7 +72,7 @@ type Watch struct {
 func (h *Hub) Watch(ids []string) *Watch {
 	w := &Watch{
 		hub: h, reader: h.all.Subscribe(ids...), unread: ids, all: len(ids) == 0,
-		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), lastRead: time.Now(),
+		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), began: time.Now(), lastRead: time.Now(),
 	}
 	if w.all {
 		w.next = h.cfg.List()
@@ -132,25 +146,53 @@ func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, er
 }
 
 // nextUnread returns the current state of the next transfer that must be read, nil if there is none.
-func (w *Watch) nextUnread(ctx context.Context) (snap *record.Snapshot, err error) {
+func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
+	for len(w.read)+len(w.unread) > 0 {
+		if len(w.read) == 0 {
+			w.readAhead(ctx)
+			continue
+		}
+		next := w.read[0]
+		if w.read = w.read[1:]; next.snap != nil || next.err != nil {
+			return next.snap, next.err
+		}
+	}
+	return nil, nil
+}
+
+// readAhead reads the next transfers in parallel, because each may need a request to the store.
+func (w *Watch) readAhead(ctx context.Context) {
 	get := w.hub.cfg.Get
 	if w.skipQueued {
 		get = w.hub.cfg.GetUnlessQueued
 	}
-	for ; len(w.unread) > 0 && snap == nil && err == nil; w.unread = w.unread[1:] {
+	var ids []string
+	for ; len(w.unread) > 0 && len(ids) < parallelReads; w.unread = w.unread[1:] {
 		if id := w.unread[0]; !w.isPublished(id) {
-			snap, err = get(ctx, id)
+			ids = append(ids, id)
 		}
 	}
-	return snap, err
+	w.read = make([]readResult, len(ids))
+	var reads errgroup.Group
+	for i, id := range ids {
+		reads.Go(panics.Func(ctx, func() error {
+			w.read[i].snap, w.read[i].err = get(ctx, id)
+			return nil
+		}))
+	}
+	panics.Raise(reads.Wait())
 }
 
 // isPublished reports whether the current state of a transfer need not be read, because it is
-// about to be delivered. In a cluster that may be an old one. A transfer that runs only while it
-// is followed is read, so that its node knows.
+// about to be delivered. In a cluster that may be an old one, so only a completion counts there
+// that is later than the start of the watch. A transfer that runs only while it is followed is
+// read, so that its node knows.
 func (w *Watch) isPublished(id string) bool {
 	snap, ok := w.reader.Peek(id)
-	return ok && w.hub.cfg.Ask == nil && !snap.State.Spec.WhileAttached
+	if ok && w.hub.cfg.Ask != nil {
+		return snap.State.Phase == transfer.PhaseCompleted && snap.State.Finished.After(w.began)
+	}
+	return ok && !snap.State.Spec.WhileAttached
 }
 
 // rereadDue reports whether the transfers must be read at this tick of the timer.

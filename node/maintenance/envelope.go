@@ -30,8 +30,8 @@ const (
 	kindUnknown    = "unknown"
 )
 
-// shardsPrefix is the prefix of records in shards, probePrefix that of probes. Neither probes nor
-// the table of owners are exported: nodes create them again.
+// shardsPrefix is the prefix of records in shards, probePrefix that of probes. Probes, the table
+// of owners and summaries of ended records are not exported: nodes create them again.
 const (
 	shardsPrefix = "shards/"
 	probePrefix  = "probe/"
@@ -50,7 +50,7 @@ func parseKey(key string) keyInfo {
 		return keyInfo{kind: kindCluster}
 	case strings.HasPrefix(key, lease.Prefix):
 		return keyInfo{kind: kindLease, id: strings.TrimPrefix(key, lease.Prefix)}
-	case key == ownership.Key, strings.HasPrefix(key, probePrefix):
+	case key == ownership.Key, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix):
 		return keyInfo{kind: kindProbe}
 	case strings.HasPrefix(key, record.MemberPrefix):
 		return keyInfo{kind: kindMember}

@@ -155,6 +155,7 @@ type EndedRecord struct {
 	Destination     string `protobuf:"bytes,15,opt,name=destination,proto3" json:"destination,omitempty"`
 	Urls            string `protobuf:"bytes,16,opt,name=urls,proto3" json:"urls,omitempty"`
 	Acknowledged    bool   `protobuf:"varint,17,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	Joined          bool   `protobuf:"varint,18,opt,name=joined,proto3" json:"joined,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -308,6 +309,13 @@ func (x *EndedRecord) GetAcknowledged() bool {
 	return false
 }
 
+func (x *EndedRecord) GetJoined() bool {
+	if x != nil {
+		return x.Joined
+	}
+	return false
+}
+
 var File_godwit_record_v1_ended_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_ended_proto_rawDesc = "" +
@@ -322,7 +330,7 @@ const file_godwit_record_v1_ended_proto_rawDesc = "" +
 	"\n" +
 	"EndedShard\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x127\n" +
-	"\arecords\x18\x02 \x03(\v2\x1d.godwit.record.v1.EndedRecordR\arecords\"\xcc\x03\n" +
+	"\arecords\x18\x02 \x03(\v2\x1d.godwit.record.v1.EndedRecordR\arecords\"\xe4\x03\n" +
 	"\vEndedRecord\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
@@ -341,7 +349,8 @@ const file_godwit_record_v1_ended_proto_rawDesc = "" +
 	"\x04size\x18\x0e \x01(\x12R\x04size\x12 \n" +
 	"\vdestination\x18\x0f \x01(\tR\vdestination\x12\x12\n" +
 	"\x04urls\x18\x10 \x01(\tR\x04urls\x12\"\n" +
-	"\facknowledged\x18\x11 \x01(\bR\facknowledgedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\facknowledged\x18\x11 \x01(\bR\facknowledged\x12\x16\n" +
+	"\x06joined\x18\x12 \x01(\bR\x06joinedB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_ended_proto_rawDescOnce sync.Once

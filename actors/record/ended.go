@@ -1,0 +1,82 @@
+package record
+
+import (
+	"context"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/retry"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// EndedPrefix is the prefix of the pages with summaries of ended records. Each page has those of
+// PageShards consecutive shards, and is written by the owners of all of them.
+const (
+	EndedPrefix = "ended/"
+	PageShards  = 64
+)
+
+func endedKey(page int) string { return fmt.Sprintf("%s%x", EndedPrefix, page) }
+
+// ReadEnded returns the encoded summaries of a page by shard. It returns nil if the page is
+// missing or damaged, or if ctx ends.
+func (w *Store) ReadEnded(ctx context.Context, page int) map[uint32][]byte {
+	for failures := 1; ; failures++ {
+		m, _, err := w.readEnded(ctx, page)
+		if err == nil || storage.KindOf(err) == storage.ErrCorrupt || retry.Wait(ctx, failures, w.Random) != nil {
+			return m.GetShards()
+		}
+	}
+}
+
+func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, storage.Version, error) {
+	rec, err := w.Records.Get(ctx, endedKey(page))
+	if err != nil && storage.KindOf(err) != storage.ErrNotFound {
+		return nil, "", err
+	}
+	m := &recordpb.EndedPage{}
+	if proto.Unmarshal(rec.Body, m) != nil || m.Shards == nil {
+		m = &recordpb.EndedPage{Shards: map[uint32][]byte{}}
+	}
+	return m, rec.Version, nil
+}
+
+// UpdateEnded replaces the summaries of some shards in a page; nil removes those of a shard. It
+// retries temporary errors and conflicts with other nodes until ctx ends.
+func (w *Store) UpdateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
+	for failures := 1; ; failures++ {
+		err := w.updateEnded(ctx, page, shards)
+		if kind := storage.KindOf(err); err == nil || kind == storage.ErrCorrupt || kind == storage.ErrInvalid {
+			return err
+		}
+		if retry.Wait(ctx, failures, w.Random) != nil {
+			return err
+		}
+	}
+}
+
+func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
+	m, version, err := w.readEnded(ctx, page)
+	if err != nil {
+		return err
+	}
+	for n, data := range shards {
+		if m.Shards[n] = data; data == nil {
+			delete(m.Shards, n)
+		}
+	}
+	m.WriteId = newWriteID()
+	body, err := proto.Marshal(m)
+	if err != nil {
+		return fmt.Errorf("encode record %s: %w", endedKey(page), err)
+	}
+	// An unknown outcome needs no settling: the next attempt reads the page again.
+	if version == "" {
+		_, err = w.Records.Create(ctx, endedKey(page), body)
+	} else {
+		_, err = w.Records.CompareAndSwap(ctx, endedKey(page), body, version)
+	}
+	return err
+}
