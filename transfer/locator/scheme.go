@@ -13,8 +13,8 @@ var schemes = []Scheme{
 	{Name: "http", Kind: Web, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true},
 	{Name: "https", Kind: Web, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true},
 	{Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 8},
-	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Lists: true, Removes: true, Connections: 3, typeCode: true},
-	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
 }
 
 // aliases are other spellings of schemes. An alias without a port means the PlainPort.

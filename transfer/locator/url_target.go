@@ -13,7 +13,7 @@ import (
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
 	if scheme := SchemeOf(raw); scheme.ServesFiles() {
 		if scheme.Writes == ReadOnly {
-			return "", errcode.Invalid(errcode.URLScheme, field, "uploads go to web servers, SFTP servers and S3, not to FTP servers")
+			return "", errcode.Invalid(errcode.URLScheme, field, "%s:// URLs cannot be written", scheme.Name)
 		}
 		return normalizeFile(raw, field)
 	}

@@ -42,6 +42,7 @@ func TestUploadToFileServer(t *testing.T) {
 		"sftp://h/a":   func(s *Spec) { s.IfExists, s.Network.Key = IfExistsSkip, "key" },
 		"sftp://h/~/b": func(s *Spec) { s.Method = "PUT" },
 		"sftp://h/b/":  func(s *Spec) { s.Outgoing.Name = "c/d" },
+		"ftp://h/a":    func(s *Spec) { s.Outgoing.InPlace = true },
 		"sftp://h/~":   func(s *Spec) { s.Outgoing.Name = "c" },
 	} {
 		if err := upload(to, change); err != nil {
@@ -50,7 +51,6 @@ func TestUploadToFileServer(t *testing.T) {
 	}
 	for name, change := range map[string]func(*Spec){
 		"folder":   func(s *Spec) { s.Destination = "sftp://h/a/" },
-		"ftp":      func(s *Spec) { s.Destination = "ftp://h/a" },
 		"method":   func(s *Spec) { s.Method = "POST" },
 		"protocol": func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolTus },
 		"its own":  func(s *Spec) { s.Outgoing.Protocol = remote.ProtocolSFTP },

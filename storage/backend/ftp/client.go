@@ -1,4 +1,4 @@
-// Package ftp reads files from FTP servers, with or without TLS.
+// Package ftp reads and writes files on FTP servers, with or without TLS.
 //
 // [Client.Open] is what web.Client.Open is for HTTP. Size and modification time are
 // all that tells one version of a file from another; both are compared when a file is

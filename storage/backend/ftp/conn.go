@@ -195,6 +195,8 @@ type dialer struct {
 	// tls is nil without it; explicit: the control connection begins without it.
 	tls      *tls.Config
 	explicit bool
+	// divert, if not nil, wraps each data connection.
+	divert func(net.Conn) net.Conn
 }
 
 // dial has the signature that package ftp wants.
@@ -217,11 +219,17 @@ func (d *dialer) dial(_, address string) (net.Conn, error) {
 		return nil, err
 	}
 	wire, err := d.transport.DialBeside(d.ctx, d.account.network, d.control, d.account.address, port)
-	if err != nil || d.tls == nil {
-		return wire, err
+	if err != nil {
+		return nil, err
 	}
-	// Some servers begin the handshake only after the command.
-	return tls.Client(wire, d.tls), nil
+	if d.tls != nil {
+		// Some servers begin the handshake only after the command.
+		wire = tls.Client(wire, d.tls)
+	}
+	if d.divert != nil {
+		wire = d.divert(wire)
+	}
+	return wire, nil
 }
 
 // connect connects to a server and logs in. Ftps says nothing of when TLS begins: at once,

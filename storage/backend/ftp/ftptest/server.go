@@ -33,6 +33,11 @@ type Server struct {
 	// data connections, with commas. Both are set before it is used.
 	NoRest   bool
 	PasvHost string
+	// Stored counts the bytes of files that were received.
+	Stored atomic.Int64
+	// Refuse, if not nil, returns the reply to a command that is not to be carried out, or "". It is
+	// set before the server is used.
+	Refuse func(command, argument string) string
 
 	dir      string
 	listener net.Listener
@@ -96,6 +101,8 @@ type visit struct {
 	in     bool
 	offset int64
 	data   net.Listener
+	// renamed is the argument of RNFR.
+	renamed string
 }
 
 func (v *visit) say(format string, args ...any) { _ = v.text.PrintfLine(format, args...) }
@@ -134,9 +141,18 @@ func (v *visit) serve() {
 }
 
 func (v *visit) obey(command, argument string) {
+	if v.server.Refuse != nil {
+		if reply := v.server.Refuse(command, argument); reply != "" {
+			v.say("%s", reply)
+			return
+		}
+	}
+	if v.change(command, argument) {
+		return
+	}
 	switch command {
 	case "FEAT":
-		v.say("211-Features\r\n MDTM\r\n SIZE\r\n211 End")
+		v.say("211-Features\r\n MDTM\r\n MFMT\r\n SIZE\r\n211 End")
 	case "TYPE", "NOOP":
 		v.say("200 ok")
 	case "SIZE", "MDTM":
@@ -149,8 +165,8 @@ func (v *visit) obey(command, argument string) {
 		default:
 			v.say("213 %s", info.ModTime().UTC().Format("20060102150405"))
 		}
-	case "PASV":
-		v.listen()
+	case "PASV", "EPSV":
+		v.listen(command == "EPSV")
 	case "REST":
 		if v.server.NoRest {
 			v.say("502 unknown")
@@ -172,7 +188,11 @@ func (v *visit) path(name string) string {
 	return filepath.Join(v.server.dir, name)
 }
 
-func (v *visit) listen() {
+func (v *visit) listen(extended bool) {
+	if extended && v.server.PasvHost != "" {
+		v.say("502 unknown")
+		return
+	}
 	if v.data != nil {
 		_ = v.data.Close()
 	}
@@ -182,6 +202,10 @@ func (v *visit) listen() {
 		return
 	}
 	port := v.data.Addr().(*net.TCPAddr).Port
+	if extended {
+		v.say("229 Passive (|||%d|)", port)
+		return
+	}
 	host := "127,0,0,1"
 	if v.server.PasvHost != "" {
 		host = v.server.PasvHost

@@ -1,0 +1,81 @@
+package ftptest
+
+import (
+	"io"
+	"os"
+	"strings"
+	"time"
+)
+
+// change carries out a command that changes files, and reports whether it is one.
+func (v *visit) change(command, argument string) bool {
+	name := v.path(argument)
+	switch command {
+	case "STOR":
+		flags := os.O_TRUNC
+		if v.offset > 0 {
+			flags = 0
+		}
+		v.receive(name, flags)
+	case "APPE":
+		v.receive(name, os.O_APPEND)
+	case "MKD":
+		v.reply(os.Mkdir(name, 0o700), "257 made")
+	case "DELE":
+		v.reply(removeFile(name), "250 removed")
+	case "RNFR":
+		_, err := os.Lstat(name)
+		v.renamed = name
+		v.reply(err, "350 name the target")
+	case "RNTO":
+		v.reply(os.Rename(v.renamed, name), "250 renamed")
+	case "MFMT":
+		stamp, file, _ := strings.Cut(argument, " ")
+		modified, err := time.Parse("20060102150405", stamp)
+		if err == nil {
+			err = os.Chtimes(v.path(file), modified, modified)
+		}
+		v.reply(err, "213 set")
+	default:
+		return false
+	}
+	return true
+}
+
+func removeFile(name string) error {
+	if info, err := os.Lstat(name); err == nil && info.IsDir() {
+		return os.ErrInvalid
+	}
+	return os.Remove(name)
+}
+
+func (v *visit) reply(err error, success string) {
+	if err != nil {
+		success = "550 failed"
+	}
+	v.say("%s", success)
+}
+
+func (v *visit) receive(name string, flags int) {
+	offset := v.offset
+	v.offset = 0
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|flags, 0o600)
+	if err != nil {
+		v.say("553 cannot create the file")
+		return
+	}
+	defer file.Close()
+	v.say("150 send it")
+	c, err := v.data.Accept()
+	if err == nil {
+		if _, err = file.Seek(offset, io.SeekStart); err == nil {
+			_, err = io.Copy(counted{file, &v.server.Stored}, c)
+		}
+		_ = c.Close()
+	}
+	if err != nil {
+		v.say("426 broken off")
+		return
+	}
+	v.say("226 stored")
+}

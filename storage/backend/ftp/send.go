@@ -1,0 +1,342 @@
+package ftp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"sync/atomic"
+	"time"
+
+	"github.com/jlaffaye/ftp"
+
+	"godwit/panics"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// blockSize is how many bytes are written at a time.
+	blockSize = 64 << 10
+	// pollInterval is how often the server is asked for the size of a file that is being written.
+	pollInterval = time.Second
+)
+
+// errNoResume says that a server has refused a command that continues a file.
+var errNoResume = errors.New("the server does not continue the file")
+
+// Send writes the content from byte from on, and gives the file its final name.
+func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	t, f := c.targetOf(d, d.Session.URL)
+	if f != nil {
+		return nil, f
+	}
+	w := &writer{target: t, progress: p, from: from}
+	err := w.send(ctx)
+	if errors.Is(err, errNoResume) {
+		w.appends = true
+		err = w.send(ctx)
+	}
+	switch {
+	case !errors.Is(err, errNoResume):
+	case d.Outgoing.InPlace:
+		// FindSession has found only bytes of the source in the file, so nothing is lost by emptying it.
+		w.from, w.appends, w.restart = 0, false, true
+		err = w.send(ctx)
+	default:
+		err = upload.StartOver("the server does not resume a partial file")
+	}
+	if err == nil {
+		return upload.FileAnswer(d), nil
+	}
+	f = t.failed(ctx, err)
+	if d.Outgoing.InPlace && w.started && f.Err.Code == errcode.SourceChanged {
+		// The upload ends here, and the file is its own. The first error is the one to report.
+		_ = t.with(ctx, func(a *attempt) error { return a.do(a.ftp.Delete(t.path)) })
+	}
+	if f.Unknown = d.Outgoing.InPlace && w.started; f.Unknown && f.Err.Code != errcode.UploadIncomplete {
+		f.Err.Message += "; the server may have a part of the file under its name"
+	}
+	return nil, f
+}
+
+// writer sends the content of one upload.
+type writer struct {
+	*target
+	progress upload.Progress
+	// from is the offset of the first byte; sent is that of the next one.
+	from int64
+	sent atomic.Int64
+	// appends: the file is continued with APPE, not with REST and STOR. restart: an upload in place
+	// empties the file that it could not resume.
+	appends, restart bool
+	// started: the server has accepted the command that writes the file.
+	started bool
+}
+
+func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
+
+// send makes one attempt.
+func (w *writer) send(ctx context.Context) error {
+	if w.from == 0 || w.from < w.upload.Size {
+		content, err := w.upload.Open(ctx, w.from, w.upload.Size-w.from)
+		if err != nil {
+			return err
+		}
+		defer content.Close() //nolint:errcheck // it was only read
+		if err := w.with(ctx, func(a *attempt) error { return w.write(a, content) }); err != nil {
+			return err
+		}
+	}
+	if err := w.with(ctx, w.check); err != nil {
+		return err
+	}
+	w.progress.Confirmed(w.upload.Size, time.Time{})
+	if w.inPlace() {
+		_ = w.with(ctx, w.setTime) // the file is complete whether or not this works
+		return nil
+	}
+	return w.with(ctx, w.publish)
+}
+
+// write writes the content. A new file is created with the folders that it needs.
+func (w *writer) write(a *attempt, content io.Reader) error {
+	if w.inPlace() && w.from == 0 && !w.restart {
+		there, err := a.destination()
+		if own := w.upload.Session.Exposed && there.size == 0; err != nil && (!own || !there.exists) {
+			return err
+		}
+	}
+	err := w.store(a, content)
+	switch code := codeOf(err); {
+	case w.started || !isRefusal(err):
+	case code == ftp.StatusCanNotOpenDataConnection, code == ftp.Status452, code == ftp.StatusExceededStorage:
+	case w.from > 0:
+		a.lost = true // the offset of REST may hold for the next file
+		return errNoResume
+	default:
+		if folder := path.Dir(w.partial); folder != path.Dir(folder) {
+			if err := a.makeFolders(folder); err != nil {
+				return err
+			}
+			return w.store(a, content)
+		}
+	}
+	return err
+}
+
+// makeFolders creates a folder and its parents. A refusal is no error: the folder may exist.
+func (a *attempt) makeFolders(name string) error {
+	parent := path.Dir(name)
+	if parent == name {
+		return nil
+	}
+	if err := a.makeFolders(parent); err != nil {
+		return err
+	}
+	if err := a.do(a.ftp.MakeDir(name)); !isRefusal(err) {
+		return err
+	}
+	return nil
+}
+
+// store sends one command that writes the file, and the content if the server accepts the command.
+func (w *writer) store(a *attempt, content io.Reader) (err error) {
+	a.allow(openTimeout)
+	f := &feed{writer: w, attempt: a, content: content}
+	if w.appends {
+		err = a.ftp.Append(w.partial, f)
+	} else {
+		err = a.ftp.StorFrom(w.partial, f, uint64(w.from))
+	}
+	if w.started && !f.complete {
+		a.lost = true // replies and commands may be out of step
+		if codeOf(err)/100 == 2 && ownError(err) == nil {
+			return errcode.Errorf(errcode.Reset, "the data connection broke")
+		}
+		return err
+	}
+	return a.do(err)
+}
+
+// feed writes the content to a data connection.
+type feed struct {
+	*writer
+	attempt  *attempt
+	content  io.Reader
+	complete bool
+}
+
+// Read implements io.Reader, which the library requires. It calls WriteTo instead.
+func (f *feed) Read([]byte) (int, error) { return 0, errors.ErrUnsupported }
+
+// WriteTo implements io.WriterTo.
+func (f *feed) WriteTo(data io.Writer) (total int64, err error) {
+	a, size := f.attempt, f.upload.Size
+	f.started = true
+	f.sent.Store(f.from)
+	defer f.poll(a.ctx)()
+	block := make([]byte, blockSize)
+	for at := f.from; at < size; at = f.sent.Load() {
+		a.timer.Stop()
+		n := min(blockSize, size-at)
+		if _, err = io.ReadFull(f.content, block[:n]); err == nil && f.upload.Ending() && !f.inPlace() {
+			err = upload.Stopping().Err
+		}
+		if err != nil {
+			a.abort()
+			return total, err
+		}
+		a.allow(a.config().StallTimeout)
+		if _, err := data.Write(block[:n]); err != nil {
+			a.allow(closeTimeout) // for the reply that says why
+			return total, err
+		}
+		total += n
+		f.sent.Add(n)
+	}
+	f.complete = true
+	a.allow(cmp.Or(f.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
+	return total, nil
+}
+
+// abort drops both connections, the control connection first: a data connection that ends by itself
+// tells the server that the file is complete.
+func (a *attempt) abort() {
+	_ = a.dialer.control.Close()
+	_ = a.data.SetDeadline(time.Unix(1, 0)) // nothing more is written
+}
+
+// poll reports the size of the file as progress, until stop is called. It needs a second connection,
+// and ends if the server refuses that.
+func (w *writer) poll(parent context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(parent)
+	ended := make(chan struct{})
+	panics.Go(ctx, func() {
+		defer close(ended)
+		ticker := time.NewTicker(pollInterval)
+		defer ticker.Stop()
+		for err := error(nil); err == nil; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+				err = w.with(ctx, w.reportSize)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		<-ended
+	}
+}
+
+func (w *writer) reportSize(a *attempt) error {
+	size, err := a.ftp.FileSize(w.partial)
+	if a.note(err); err != nil {
+		return err
+	}
+	// Whole blocks have checksums already. The last block is confirmed by the end of the transfer.
+	if stored := min(size, w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
+		a.timer.Stop()
+		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})
+	}
+	return nil
+}
+
+// check compares the closed file with the content.
+func (w *writer) check(a *attempt) error {
+	there, err := a.lookup(w.partial)
+	size := w.upload.Size
+	switch {
+	case err != nil:
+		return err
+	case there.size >= 0 && there.size != size:
+		return w.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", there.size, size))
+	case w.from == 0, !w.started:
+		return nil
+	case there.size < 0:
+		return w.damaged("the server does not report the size of the resumed file")
+	}
+	// Some servers resume by replacing the file with one that has zeros before the offset.
+	read, err := a.readBack(w.partial, 0, min(w.from, blockSize))
+	if err == nil && read == differs {
+		return w.damaged("the resumed file on the server differs from the source")
+	}
+	return err
+}
+
+// damaged returns the error for a closed file that cannot be trusted.
+func (w *writer) damaged(cause string) error {
+	if w.inPlace() {
+		return upload.Incomplete(cause)
+	}
+	return upload.StartOver("%s", cause)
+}
+
+// setTime gives the file the time of the source, if the server can.
+func (w *writer) setTime(a *attempt) error {
+	modified := w.upload.Outgoing.SourcePin.Modified
+	if modified.IsZero() || !a.ftp.IsSetTimeSupported() {
+		return nil
+	}
+	if err := a.do(a.ftp.SetTime(w.partial, modified)); !isRefusal(err) {
+		return err
+	}
+	return nil
+}
+
+// publish gives the temporary file its final name. A file that is replaced is never removed before
+// the new one has its name.
+func (w *writer) publish(a *attempt) error {
+	if err := w.setTime(a); err != nil {
+		return err
+	}
+	there, err := a.destination()
+	if err != nil {
+		return err
+	}
+	a.allow(cmp.Or(w.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
+	backup := upload.BackupName(w.partial)
+	refusal := a.do(a.ftp.Rename(w.partial, w.path))
+	if refusal == nil && w.upload.Replace && w.from > 0 {
+		_ = a.do(a.ftp.Delete(backup)) // an earlier attempt may have moved a file aside
+	}
+	if !isRefusal(refusal) {
+		return refusal
+	}
+	switch partial, err := a.lookup(w.partial); {
+	case err != nil:
+		return err
+	case partial.missing:
+		return upload.FileTaken()
+	case there.exists && a.do(a.ftp.Rename(w.path, backup)) == nil:
+		return w.replace(a, backup)
+	case a.lost:
+		return errcode.Errorf(errcode.Reset, "the connection was lost during a rename")
+	}
+	return errRename(refusal)
+}
+
+// replace renames the temporary file after the destination was moved to backup.
+func (w *writer) replace(a *attempt, backup string) error {
+	refusal := a.do(a.ftp.Rename(w.partial, w.path))
+	if refusal == nil {
+		_ = a.do(a.ftp.Delete(backup)) // the upload is complete whether or not this works
+	}
+	if !isRefusal(refusal) {
+		return refusal
+	}
+	if err := a.do(a.ftp.Rename(backup, w.path)); isRefusal(err) {
+		return errcode.Errorf(errcode.UploadRename, "the server refuses to rename files; the previous file is now %s", backup)
+	} else if err != nil {
+		return err
+	}
+	return errRename(refusal)
+}
+
+func errRename(refusal error) error {
+	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name: %s", replyOf(refusal))
+}

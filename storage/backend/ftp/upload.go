@@ -1,0 +1,395 @@
+package ftp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/url"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/jlaffaye/ftp"
+
+	"godwit/internal/network"
+	"godwit/panics"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// FTP neither acknowledges bytes before the end of a transfer nor syncs them. An upload resumes at
+// the size that the server reports, after the last bytes of the file were compared with the source.
+
+// comparedSize is how many bytes are read back at the end of a partial file.
+const comparedSize = 1 << 20
+
+// Probe returns the only protocol of ftp:// and ftps:// URLs.
+func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.Failure) {
+	return upload.Choice{Protocol: remote.ProtocolFTP, Reason: "the URL says so"}, nil
+}
+
+// target is the destination of an upload.
+type target struct {
+	client  *Client
+	upload  *upload.Upload
+	url     *url.URL
+	account account
+	// path is the destination. partial is the file that is written: the temporary file, or path.
+	path, partial string
+}
+
+// targetOf parses the URLs of an upload. session is the URL of the temporary file, "" for none.
+func (c *Client) targetOf(d *upload.Upload, session string) (*target, *upload.Failure) {
+	at, err := url.Parse(d.URL)
+	partial, err2 := url.Parse(cmp.Or(session, d.URL))
+	if err != nil || err2 != nil || c.transports[partial.Scheme] == nil {
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is no ftp:// or ftps:// URL")}
+	}
+	to := c.accountFor(backend.Request{URL: partial.String(), Home: d.URL, Headers: d.Headers, Network: d.Network}, partial)
+	return &target{client: c, upload: d, url: at, account: to, path: pathOf(at), partial: pathOf(partial)}, nil
+}
+
+// OpenSession checks the destination and chooses the name of the temporary file. It creates
+// nothing, because a crash before the name is recorded would leave that file behind.
+func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Opened, *upload.Failure) {
+	t, f := c.targetOf(d, "")
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	err := t.with(ctx, func(a *attempt) error {
+		_, err := a.destination()
+		return err
+	})
+	switch {
+	case err != nil:
+		return upload.Opened{}, t.failed(ctx, err)
+	case d.Outgoing.InPlace:
+		return upload.Opened{}, nil
+	}
+	return upload.Opened{Session: remote.Session{URL: upload.PartialURL(t.url)}}, nil
+}
+
+// Discard removes the temporary file of an upload.
+func (c *Client) Discard(ctx context.Context, d *upload.Upload, session string) *errcode.Error {
+	t, f := c.targetOf(d, session)
+	if f != nil {
+		return f.Err
+	}
+	if t.partial == t.path {
+		return nil
+	}
+	err := t.with(ctx, func(a *attempt) error {
+		refusal := a.do(a.ftp.Delete(t.partial))
+		if !isRefusal(refusal) {
+			return refusal
+		}
+		if there, err := a.lookup(t.partial); err != nil || !there.exists {
+			return err
+		}
+		return refusal
+	})
+	if err != nil {
+		return t.failed(ctx, err).Err
+	}
+	return nil
+}
+
+// FindSession returns how many bytes on the server can be trusted.
+func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Found, *upload.Failure) {
+	t, f := c.targetOf(d, d.Session.URL)
+	if f != nil {
+		return upload.Found{}, f
+	}
+	var found upload.Found
+	err := t.with(ctx, func(a *attempt) (err error) {
+		if d.Outgoing.InPlace {
+			found, err = a.findInPlace()
+		} else {
+			found, err = a.findPartial()
+		}
+		return err
+	})
+	if err != nil {
+		return upload.Found{}, t.failed(ctx, err)
+	}
+	return found, nil
+}
+
+// failed describes why a command of an upload failed.
+func (t *target) failed(ctx context.Context, err error) *upload.Failure {
+	_, own := errors.AsType[*errcode.Error](err)
+	switch code := codeOf(err); {
+	case own, code == 0:
+	case code == ftp.StatusExceededStorage, code == ftp.Status452:
+		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full: %s", replyOf(err))
+	case code < 500:
+		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now: %s", replyOf(err))
+	default:
+		text := "the server does not let this user write there (" + replyOf(err) + "); a path from the root is written ftp://HOST//PATH"
+		if t.partial != t.path {
+			text += "; if the server accepts only certain file names, use --inplace"
+		}
+		err = errcode.Errorf(errcode.Status, "%s", text)
+	}
+	e := network.Describe(ctx, err, t.url.Host)
+	e.Op = "send"
+	return &upload.Failure{Err: e}
+}
+
+// ownError returns the error with a code that err wraps, nil if there is none.
+func ownError(err error) error {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
+		return e
+	}
+	return nil
+}
+
+// isRefusal reports whether the server has refused a command and keeps the connection.
+func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != ftp.StatusNotAvailable }
+
+// attempt is an upload with a connection to its server.
+type attempt struct {
+	*target
+	*conn
+	ctx context.Context
+	// timer ends ctx when the server makes no progress.
+	timer *time.Timer
+	// data is the last data connection.
+	data net.Conn
+}
+
+// with calls do with a connection, which do may use for as long as it extends the timer.
+func (t *target) with(parent context.Context, do func(*attempt) error) error {
+	ctx, cancel := context.WithCancelCause(parent)
+	defer cancel(nil)
+	timer := time.AfterFunc(openTimeout, panics.Guard(ctx, func() {
+		cancel(errcode.Errorf(errcode.Stall, "the server has stopped responding"))
+	}))
+	defer timer.Stop()
+	on, err := t.connection(ctx)
+	if err != nil {
+		return cmp.Or(ownError(context.Cause(ctx)), err)
+	}
+	a := &attempt{target: t, conn: on, ctx: ctx, timer: timer}
+	on.dialer.divert = func(data net.Conn) net.Conn {
+		a.data = data
+		context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = data.SetDeadline(time.Unix(1, 0)) }))
+		return data
+	}
+	done := on.within(ctx)
+	err = do(a)
+	done()
+	on.dialer.divert = nil
+	t.client.give(on)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// connection returns a connection that works. One that was kept may have ended meanwhile.
+func (t *target) connection(ctx context.Context) (*conn, error) {
+	for on := t.client.take(t.account); on != nil; on = t.client.take(t.account) {
+		done := on.within(ctx)
+		on.note(on.ftp.NoOp())
+		if done(); !on.lost {
+			return on, nil
+		}
+		t.client.give(on)
+	}
+	return t.client.connect(ctx, t.account)
+}
+
+// do notes and returns the result of a command. The library expects one code of success for each
+// command, where servers send several.
+func (a *attempt) do(err error) error {
+	if codeOf(err)/100 == 2 {
+		return nil
+	}
+	a.note(err)
+	return err
+}
+
+// allow gives the server d from now on.
+func (a *attempt) allow(d time.Duration) { a.timer.Reset(d) }
+
+// config returns the timeouts of the client.
+func (a *attempt) config() network.Config { return a.client.transports[a.conn.account.scheme].Config() }
+
+// entry is what a server reports of a path. Both flags are false if it refuses to tell.
+type entry struct {
+	exists, missing bool
+	// size is negative if it is unknown.
+	size int64
+}
+
+// lookup asks for a file with SIZE, MDTM or NLST, whichever the server allows. Code 550 means either
+// that there is no such file or that the command is forbidden.
+func (a *attempt) lookup(name string) (entry, error) {
+	a.allow(openTimeout)
+	info, refusal, err := a.stat(name)
+	if err != nil || info.Size >= 0 || !info.Modified.IsZero() {
+		return entry{exists: err == nil, size: info.Size}, err
+	}
+	names, err := a.ftp.NameList(name)
+	if err = a.do(err); err != nil && !isRefusal(err) {
+		return entry{}, err
+	}
+	if slices.ContainsFunc(names, func(listed string) bool { return listed == name || listed == path.Base(name) }) {
+		return entry{exists: true, size: -1}, nil
+	}
+	unavailable := func(err error) bool {
+		return codeOf(err) == ftp.StatusFileUnavailable || codeOf(err) == ftp.StatusFileActionIgnored
+	}
+	return entry{missing: err == nil || unavailable(err) || unavailable(refusal), size: -1}, nil
+}
+
+// destination looks up the destination, and fails if the upload must not write there.
+func (a *attempt) destination() (entry, error) {
+	there, err := a.lookup(a.path)
+	if err != nil {
+		return there, err
+	}
+	if there.size < 0 {
+		if err = a.do(a.ftp.ChangeDir(a.path)); err == nil {
+			a.lost = true // the connection is in another folder now
+			return there, errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
+		} else if !isRefusal(err) {
+			return there, err
+		}
+	}
+	switch {
+	case there.missing, a.upload.Replace:
+		return there, nil
+	case there.exists:
+		return there, errcode.Errorf(errcode.DestExists, "the server has a file of that name")
+	}
+	return there, errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and the upload could replace it; "+
+		"check the path, or use --if-exists overwrite")
+}
+
+// findPartial examines the temporary file.
+func (a *attempt) findPartial() (upload.Found, error) {
+	there, err := a.lookup(a.partial)
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case there.missing:
+		return a.findRenamed()
+	case there.size <= 0:
+		return upload.Found{}, nil
+	case there.size > a.upload.Size:
+		return upload.Found{}, upload.StartOver("the partial file on the server is longer than the source")
+	}
+	read, err := a.readBack(a.partial, max(there.size-comparedSize, 0), there.size)
+	if err == nil && read == differs {
+		err = upload.StartOver("the partial file on the server differs from the source")
+	}
+	return upload.Found{Offset: there.size}, err
+}
+
+// findRenamed decides about an upload whose temporary file does not exist: the file was not created
+// yet, or was removed, or the reply to its rename was lost.
+func (a *attempt) findRenamed() (upload.Found, error) {
+	d := a.upload
+	there, err := a.lookup(a.path)
+	closed := d.Size > 0 && d.Session.Offset == d.Size
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case !there.exists && closed && !d.Outgoing.RepeatUnsafe:
+		return upload.Found{}, upload.FileVanished()
+	case there.size != d.Size, d.Replace && d.Session.Offset == 0:
+		return upload.Found{}, nil
+	}
+	// The size does not tell the content from a file that it was to replace.
+	read, err := a.readBack(a.path, 0, d.Size)
+	if err != nil || read == differs || read == unreadable && (d.Replace || !closed) {
+		return upload.Found{}, err
+	}
+	_ = a.do(a.ftp.Delete(upload.BackupName(a.partial))) // an earlier attempt may have moved a file aside
+	return upload.Found{Answer: upload.FileAnswer(d)}, nil
+}
+
+// findInPlace examines the destination after an attempt that may have written it. All of it is read
+// back, because the name may belong to another file by now.
+func (a *attempt) findInPlace() (upload.Found, error) {
+	d := a.upload
+	there, err := a.lookup(a.path)
+	read := unreadable
+	switch {
+	case there.size > d.Size:
+		read = differs
+	case err == nil && there.size >= 0:
+		read, err = a.readBack(a.path, 0, there.size)
+	}
+	// Nothing was taken away from a file that is still there, unless it is complete and unreadable.
+	remains := read == differs || there.exists && 0 <= there.size && there.size < d.Size
+	switch {
+	case err != nil:
+		return upload.Found{}, err
+	case read == equal && there.size == d.Size:
+		return upload.Found{Answer: upload.FileAnswer(d)}, nil
+	case read == equal:
+		return upload.Found{Offset: there.size}, nil
+	case !d.Replace && there.exists:
+		return upload.Found{}, upload.Incomplete("the upload was interrupted, and the file on the server cannot be confirmed to be its beginning")
+	case !remains && !d.Outgoing.RepeatUnsafe:
+		return upload.Found{}, upload.Interrupted()
+	}
+	return upload.Found{}, nil
+}
+
+// comparison is the result of reading a file back.
+type comparison int
+
+const (
+	unreadable comparison = iota
+	equal
+	differs
+)
+
+// readBack compares the bytes from offset from up to offset to of a file with the source.
+func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
+	if from == to {
+		return equal, nil
+	}
+	a.timer.Stop()
+	source, err := a.upload.Reread(a.ctx, from, to-from)
+	if err != nil {
+		return unreadable, err
+	}
+	defer source.Close() //nolint:errcheck // it was only read
+	a.allow(openTimeout)
+	data, err := a.retrieve(name, from)
+	if isRefusal(err) {
+		return unreadable, nil
+	} else if err != nil {
+		return unreadable, err
+	}
+	result, err := a.compare(data, source, to-from)
+	a.allow(confirmTimeout)
+	_ = a.finish(data) // the transfer may have been given up, and a lost connection fails the next command
+	return result, err
+}
+
+func (a *attempt) compare(data, source io.Reader, length int64) (comparison, error) {
+	theirs, ours := make([]byte, blockSize), make([]byte, blockSize)
+	for length > 0 {
+		a.allow(a.config().StallTimeout)
+		n, err := io.ReadFull(data, theirs[:min(blockSize, length)])
+		if err != nil {
+			return unreadable, errcode.Errorf(errcode.Reset, "the connection broke while the file was read back")
+		}
+		a.timer.Stop()
+		if same, err := upload.CommonPrefix(source, theirs[:n], ours); err != nil || same < n {
+			return differs, err
+		}
+		length -= int64(n)
+	}
+	return equal, nil
+}

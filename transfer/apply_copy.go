@@ -1,0 +1,173 @@
+package transfer
+
+import (
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+	"godwit/transfer/webpage"
+)
+
+// A copy between two servers is an upload whose source is opened first. If the source has a size,
+// ranges and a strong validator, each range is read when it is sent. Any other source is spooled,
+// and the upload reads the spooled content. The generation has the version of the source.
+
+// AwaitsSource reports whether a copy between two servers has no content to send yet.
+func (s *State) AwaitsSource() bool {
+	return s.Spec.BetweenServers() && !s.Gen.Resumable && s.Gen.SpoolPin == request.Pin{}
+}
+
+// prepareSource opens the source of a copy. A file server is asked about the destination first, so
+// that a wrong login or an existing file costs no download.
+func (m *machine) prepareSource() {
+	switch s := &m.Session; {
+	case !locator.SchemeOf(m.Spec.Destination).ServesFiles(), s.URL != "", s.Exposed:
+		m.openSource(false)
+	case s.Protocol == "":
+		m.do(Probe{})
+	default:
+		m.do(OpenSession{})
+	}
+}
+
+// openSource requests the source from its first byte on; with whole, without a range.
+func (m *machine) openSource(whole bool) {
+	whole = whole || m.fallback(FallbackWhole) != nil
+	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Source), Node: m.c.Node, Whole: whole})
+	m.do(Open{URL: m.Spec.Source, Whole: whole})
+}
+
+// openedWhole reports whether the source was last requested without a range.
+func (m *machine) openedWhole() bool {
+	last := len(m.History) - 1
+	return last >= 0 && m.History[last].Whole
+}
+
+func (m *machine) onSourceOpenFailed(err *errcode.Error) {
+	refused := err.Code == errcode.Range || err.Status != 0 && err.Code.Class() == errcode.Permanent
+	switch {
+	case refused && !m.openedWhole():
+		m.openSource(true) // some servers refuse only ranges
+	case err.Code.Class() == errcode.Restart && !m.openedWhole():
+		m.onSourceLost(err)
+	default:
+		m.onSourceFailed(err)
+	}
+}
+
+// onSourceOpened decides whether the source is streamed or spooled.
+func (m *machine) onSourceOpened(ev Opened) {
+	if ev.Page == webpage.Refuse {
+		m.recordAttempt(ev.Response.StatusCode, ev.PageErr)
+		m.onRefused(ev.PageErr)
+		return
+	}
+	m.recordAttempt(ev.Response.StatusCode, nil)
+	if err := m.checkDeclaredSize(ev.Size); err != nil {
+		m.end(PhaseFailed, err)
+		return
+	}
+	streamed := ev.Size == 0 || ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
+	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
+	if !streamed || ev.Checksum.Algorithm == content.CRC64 {
+		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice
+	}
+	switch {
+	case streamed:
+		m.sendSource(ev.Size)
+	case ev.Spool == "":
+		m.end(PhaseFailed, errcode.Errorf(errcode.NoRanges,
+			"the source lacks a size, ranges or a version, and this node has no spool folder for it; download it first"))
+	default:
+		if m.Spool == "" {
+			m.Spool = ev.Spool
+			m.persist() // so that the content is removed whatever happens
+		}
+		m.do(SpoolSource{})
+	}
+}
+
+func (m *machine) onSourceSpooled(ev SourceSpooled) {
+	if !m.running() {
+		return
+	}
+	if err := m.checkDeclaredSize(ev.Pin.Size); err != nil {
+		m.end(PhaseFailed, err)
+		return
+	}
+	m.Gen.SpoolPin = ev.Pin
+	m.warnIfShort(ev.Pin.Size, ev.ReportedSize)
+	m.sendSource(ev.Pin.Size)
+}
+
+// sendSource records the version of the source, and starts sending it.
+func (m *machine) sendSource(size int64) {
+	m.Spec.Outgoing.SourcePin = request.Pin{Size: size, Modified: m.Gen.Validator.Modified()}
+	if err := request.CheckPresigned(&m.Spec); err != nil {
+		m.end(PhaseFailed, err)
+		return
+	}
+	m.persist()
+	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Destination), Node: m.c.Node})
+	m.sendNext()
+}
+
+// onSourceLost handles a source that does not deliver the recorded version. The last bytes were
+// withheld, so the destination has completed nothing.
+func (m *machine) onSourceLost(err *errcode.Error) {
+	switch {
+	case err.Code == errcode.Mismatch:
+		m.end(PhaseFailed, err)
+		return
+	case err.Code.Class() == errcode.Transient && !m.hasFailedTooOften():
+		// Another server behind the same name may have the recorded version.
+		m.Session.Sent = m.Session.Sent && m.Spec.Outgoing.InPlace
+		m.retryLater(err, m.Spec.Retries)
+		return
+	case err.Code == errcode.SourceChanged:
+		m.Changes++
+	default:
+		m.fallBack(FallbackWhole, 0, err)
+	}
+	if m.Changes > maxChanges || !m.mayStartOver() {
+		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "%s", err.Message))
+		return
+	}
+	m.Session.Sent = false
+	left := m.dropSession()
+	m.forgetSource()
+	m.requeue(err)
+	m.removeAll(left)
+}
+
+// mayStartOver reports whether other content can replace what was sent without leaving any of it.
+func (m *machine) mayStartOver() bool {
+	s, o := &m.Session, &m.Spec.Outgoing
+	switch {
+	case m.AwaitsSource():
+		return true
+	case o.InPlace:
+		return !s.Sent && !s.Exposed
+	}
+	return s.Protocol != remote.ProtocolRange && o.IdempotencyKey == ""
+}
+
+// forgetSource drops the version of the source, so that the next attempt opens it again.
+func (m *machine) forgetSource() {
+	m.Gen = Generation{Number: m.Gen.Number + 1}
+	m.Spec.Outgoing.SourcePin = request.Pin{}
+	m.SHA256, m.CRC64, m.HasCRC64 = "", 0, false
+}
+
+// retrySource makes the retry of a copy open the source again if its content was the cause of the
+// failure.
+func (m *machine) retrySource() {
+	if !m.Spec.BetweenServers() || m.Err == nil || m.Session.Bytes() > 0 {
+		return
+	}
+	switch m.Err.Code {
+	case errcode.SourceChanged, errcode.Mismatch, errcode.Presigned:
+		m.forgetSource()
+	}
+}
