@@ -89,7 +89,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Share:    s.sharing.Source,
 			LastType: s.lastType,
 			Syncing:  make(chan struct{}, cfg.maxSyncing()),
-			Publish:  s.hub.Publish, Spooled: s.spool.Owns, DropTimeout: cfg.CallTimeout,
+			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
 			CreateTask: func(ctx context.Context, state *task.State) error {
 				return requests.CreateTask(ctx, s, cfg.Sealer, state)
 			},

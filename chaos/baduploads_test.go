@@ -22,10 +22,10 @@ func badUploads() []badInput {
 			})
 		}
 	}
-	ends("url.scheme", "file:///f", "file:///f", "ftp://127.0.0.1:9/f")
+	ends("url.scheme", "file:///f", "file:///f", "gopher://127.0.0.1:9/f")
 	ends("url.userinfo", "file:///f", "https://bob:"+canary+"@127.0.0.1:9/f")
 	ends("dest.invalid", "-", goodSource)
-	ends("dest.invalid", "http://127.0.0.1:9/f?"+canary, goodSource)
+	ends("url.userinfo", "http://bob:"+canary+"@127.0.0.1:9/f", goodSource)
 	ends("path.escape", "file:///a/../../b", goodSource)
 	ends("path.denied", "file:///etc/hostname", goodSource)
 	ends("key.reserved", "s3://bucket/_godwit/x", goodSource)

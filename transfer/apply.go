@@ -74,10 +74,7 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	case Opened:
 		m.onOpened(ev)
 	case BodyLost:
-		if m.running() {
-			m.recordAttempt(0, ev.Err)
-			m.end(PhaseFailed, ev.Err)
-		}
+		m.onBodyLost(ev)
 	case OpenFailed:
 		m.onOpenFailed(ev)
 	case SourceChecked:
@@ -158,6 +155,8 @@ func (m *machine) handlePaused(ev Event) {
 // handleSending handles events of uploads.
 func (m *machine) handleSending(ev Event) {
 	switch ev := ev.(type) {
+	case SourceSpooled:
+		m.onSourceSpooled(ev)
 	case Probed:
 		m.onProbed(ev)
 	case SessionOpened:
@@ -173,6 +172,18 @@ func (m *machine) handleSending(ev Event) {
 	case SendFailed:
 		m.onSendFailed(ev)
 	}
+}
+
+func (m *machine) onBodyLost(ev BodyLost) {
+	if !m.running() {
+		return
+	}
+	m.recordAttempt(0, ev.Err)
+	if m.Spec.BetweenServers() {
+		m.onSourceLost(ev.Err)
+		return
+	}
+	m.end(PhaseFailed, ev.Err)
 }
 
 func (m *machine) do(e Effect) { m.effects = append(m.effects, e) }

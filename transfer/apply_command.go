@@ -140,6 +140,7 @@ func (m *machine) onRetry() *errcode.Error {
 		if m.Spec.Retries == 0 && m.Gen.Source != sourceReplaced && m.Err != nil && refusesParts(m.Err) {
 			m.Failures = 1 // without retries, the next start decides whether stored bytes are of use
 		}
+		m.retrySource()
 		m.Session.Sent = false // whoever retries it has looked
 		m.Answer, m.AnswerSize = nil, 0
 		m.Started, m.Finished = time.Time{}, time.Time{}

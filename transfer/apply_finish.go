@@ -32,7 +32,7 @@ func (m *machine) onDigested(ev Digested) {
 	case m.Phase == PhaseVerifying:
 		m.verified(ev)
 	case m.uploads() && m.running():
-		m.onContentDigested(ev.SHA256)
+		m.onContentDigested(ev)
 	}
 }
 
@@ -126,6 +126,8 @@ func (m *machine) onOpenFailed(ev OpenFailed) {
 	}
 	m.recordAttempt(ev.Err.Status, ev.Err)
 	switch {
+	case m.uploads():
+		m.onSourceOpenFailed(ev.Err)
 	case m.partRefused(ev.Err):
 		m.requestWhole(ev.Err)
 	case ev.Err.Code == errcode.OtherCopy && m.hasPlan() && m.hasFailedTooOften():

@@ -116,6 +116,10 @@ func (m *machine) onOpened(ev Opened) {
 	if !m.running() {
 		return
 	}
+	if m.uploads() {
+		m.onSourceOpened(ev)
+		return
+	}
 	if ev.Page == webpage.Refuse {
 		m.recordAttempt(ev.Response.StatusCode, ev.PageErr)
 		m.onRefused(ev.PageErr)
@@ -257,7 +261,7 @@ func (m *machine) newGeneration(ev Opened) {
 		Warning:   ev.PageErr,
 		Resumable: ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 	}
-	m.warnIfShort(ev.ReportedSize)
+	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if m.comparable(ev.Checksum) {
 		m.Gen.ServerChecksum = ev.Checksum
 	}
@@ -397,7 +401,7 @@ func (m *machine) onEnded(ev Ended) {
 		return
 	}
 	m.Gen.Plan.Size = ev.Size
-	m.warnIfShort(ev.ReportedSize)
+	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if err := m.checkDeclaredSize(ev.Size); err != nil {
 		m.end(PhaseFailed, err)
 		return

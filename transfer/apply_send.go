@@ -32,12 +32,18 @@ func (m *machine) uploads() bool { return m.Spec.Direction == request.Upload }
 // beginSending starts an upload that got a slot.
 func (m *machine) beginSending() {
 	m.Attempts++
-	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Destination), Node: m.c.Node, Offset: m.Session.Offset})
+	if !m.AwaitsSource() || locator.SchemeOf(m.Spec.Destination).ServesFiles() {
+		m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Destination), Node: m.c.Node, Offset: m.Session.Offset})
+	}
 	m.sendNext()
 }
 
 // sendNext starts the next step before bytes are sent: digest, probe or session.
 func (m *machine) sendNext() {
+	if m.AwaitsSource() {
+		m.prepareSource()
+		return
+	}
 	if m.Session.Protocol == "" && m.Spec.Outgoing.Protocol != remote.ProtocolAuto {
 		m.choose(m.Spec.Outgoing.Protocol, "it was asked for")
 	}
@@ -47,7 +53,7 @@ func (m *machine) sendNext() {
 	}
 	m.noteExposure()
 	switch {
-	case m.SHA256 == "" && (m.wantsSHA256() || m.Spec.Outgoing.DigestHeaders):
+	case m.SHA256 == "" && (len(m.Digests()) > 0 || m.Spec.Outgoing.DigestHeaders):
 		m.do(Digest{})
 	case s.Protocol == "":
 		m.do(Probe{})
@@ -114,12 +120,16 @@ func (m *machine) onProbed(ev Probed) {
 }
 
 // onContentDigested compares the content with the declared digest before anything is sent.
-func (m *machine) onContentDigested(sum string) {
-	if want := m.Spec.SHA256; want != "" && want != sum {
-		m.end(PhaseFailed, errcode.Errorf(errcode.Mismatch, "the content has sha256 %s, %s was declared; nothing was sent", sum, want))
+// A server may deliver other bytes the next time, so a copy also records their CRC.
+func (m *machine) onContentDigested(ev Digested) {
+	if err := m.compare(ev); err != nil {
+		m.end(PhaseFailed, err)
 		return
 	}
-	m.SHA256 = sum
+	m.SHA256 = ev.SHA256
+	if m.Spec.BetweenServers() {
+		m.CRC64, m.HasCRC64 = ev.CRC64, true
+	}
 	m.sendNext()
 }
 
@@ -131,6 +141,10 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	protocol, reason := m.Session.Protocol, m.Session.Reason
 	m.Session = ev.Session
 	m.Session.Protocol, m.Session.Reason = protocol, reason
+	if m.AwaitsSource() {
+		m.openSource(false)
+		return
+	}
 	m.persist()
 	m.send(m.Session.Offset)
 }

@@ -42,8 +42,8 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 
 // warnIfShort notes that a file has ended before its reported size. The server has confirmed that
 // end, but only a declared checksum or size could prove it.
-func (m *machine) warnIfShort(reported int64) {
-	if size := m.Gen.Plan.Size; 0 <= size && size < reported && m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
+func (m *machine) warnIfShort(size, reported int64) {
+	if 0 <= size && size < reported && m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
 		m.Gen.Warning = errcode.Errorf(errcode.WrongSize,
 			"the server reported a size of %d bytes, but confirmed the end of the file after %d; declare a checksum to be sure", reported, size)
 	}

@@ -60,6 +60,9 @@ type (
 	// Remove aborts an object, or deletes an upload on the server: then Name is the protocol and
 	// ID the URL. Answered by Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
+	// SpoolSource stores the body of the opened source at State.Spool. Answered by SourceSpooled,
+	// OpenFailed, BodyLost or StoreFailed.
+	SpoolSource struct{}
 	// Probe asks the server which protocol it supports. Answered by Probed or SendFailed.
 	Probe struct{}
 	// OpenSession creates a session for the upload. Answered by SessionOpened, by Probed if
@@ -99,6 +102,7 @@ func (Halt) effect()             {}
 func (Digest) effect()           {}
 func (Complete) effect()         {}
 func (Remove) effect()           {}
+func (SpoolSource) effect()      {}
 func (Probe) effect()            {}
 func (OpenSession) effect()      {}
 func (FindSession) effect()      {}

@@ -81,6 +81,8 @@ type (
 		Size int64
 		// ReportedSize is the size that a file server has reported, which may be wrong.
 		ReportedSize int64
+		// Spool is where a copy between two servers can spool the content, "" for nowhere.
+		Spool string
 		// Offset is the first byte of the body; a response to a request for a range may start at
 		// 0.
 		Offset int64
@@ -130,7 +132,11 @@ type (
 		Active int
 	}
 	// Digested answers Digest. Other is the digest in the other algorithm of State.Digests.
-	Digested struct{ SHA256, Other string }
+	Digested struct {
+		SHA256, Other string
+		// CRC64 is set for uploads.
+		CRC64 uint64
+	}
 	// Published answers Complete, with the CRC-64/NVME of the whole content and the ETag of the
 	// result.
 	Published struct {
@@ -173,6 +179,11 @@ type (
 	}
 	// SessionOpened answers OpenSession.
 	SessionOpened struct{ Session remote.Session }
+	// SourceSpooled answers SpoolSource with the version of the stored content.
+	SourceSpooled struct {
+		Pin          request.Pin
+		ReportedSize int64
+	}
 	// SessionFound answers FindSession with the number of bytes that the server has.
 	SessionFound struct {
 		Offset  int64
@@ -252,6 +263,7 @@ func (MayRun) event()            {}
 func (Resolved) event()          {}
 func (Probed) event()            {}
 func (SessionOpened) event()     {}
+func (SourceSpooled) event()     {}
 func (SessionFound) event()      {}
 func (Confirmed) event()         {}
 func (PartSent) event()          {}

@@ -113,6 +113,8 @@ type Generation struct {
 	Stored string
 	// Warning is set if the content is a web page where another kind of file is expected.
 	Warning *errcode.Error
+	// SpoolPin is the version of the spooled content of a copy between two servers, zero for none.
+	SpoolPin request.Pin
 }
 
 // Attempt is one request to a source or a server.
@@ -145,6 +147,8 @@ type State struct {
 	// Session is the session of an upload; SessionsLost counts how often the server has lost one.
 	Session      remote.Session
 	SessionsLost int
+	// Spool is the URL under which a copy between two servers may have spooled its source.
+	Spool string
 	// Answer is the body of the server's response to an upload; AnswerSize is its full length, or
 	// content.UnknownSize.
 	Answer     []byte
@@ -221,6 +225,9 @@ type State struct {
 // Size returns the size of the content in bytes: from the source or, before it has answered, the
 // declared one. It is content.UnknownSize if neither is known.
 func (s *State) Size() int64 {
+	if s.AwaitsSource() {
+		return s.Spec.Size
+	}
 	if s.Spec.Direction == request.Upload {
 		return s.Spec.ContentSize()
 	}

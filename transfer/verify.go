@@ -5,6 +5,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // wantsSHA256 reports whether the digest must be computed before publishing.
@@ -42,7 +43,7 @@ func (m *machine) comparable(sum content.Checksum) bool {
 func (s *State) compare(ev Digested) *errcode.Error {
 	for _, want := range []content.Checksum{{Algorithm: "sha256", Digits: s.Spec.SHA256}, s.Spec.Declared} {
 		if found := ev.in(want.Algorithm); want.Digits != "" && found != want {
-			return errcode.Errorf(errcode.Mismatch, "the content has %s %s, %s was declared; nothing was published", found.Algorithm, found.Digits, want.Digits)
+			return errcode.Errorf(errcode.Mismatch, "the content has %s %s, %s was declared; nothing was %s", found.Algorithm, found.Digits, want.Digits, s.outcome())
 		}
 	}
 	if s.Gen.ServerChecksum.Algorithm == content.CRC64 {
@@ -65,9 +66,26 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 	if s.Spec.HasChecksum() || found == want {
 		return nil
 	}
-	return errcode.Errorf(errcode.Mismatch, "the content has %s %s, but the server says that it is %s; nothing was published. "+
+	return errcode.Errorf(errcode.Mismatch, "the content has %s %s, but the server says that it is %s; nothing was %s. "+
 		"Retry; if the server is wrong about it, declare the right checksum, which counts instead",
-		found.Algorithm, found.Digits, want.Digits)
+		found.Algorithm, found.Digits, want.Digits, s.outcome())
+}
+
+// outcome names what a wrong digest prevents.
+func (s *State) outcome() string {
+	if s.Spec.Direction == request.Upload {
+		return "sent"
+	}
+	return "published"
+}
+
+// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known:
+// that of the bytes whose digest was verified, or that of the source's server.
+func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
+	if s.HasCRC64 && (s.Spec.HasChecksum() || s.Gen.ServerChecksum.Algorithm != content.CRC64) {
+		return content.CRC64Checksum(s.CRC64), true
+	}
+	return s.Gen.ServerChecksum, s.Gen.ServerChecksum.Algorithm == content.CRC64
 }
 
 // in returns the digest of an algorithm.

@@ -13,7 +13,7 @@ import (
 
 // startFirst uses the open response if it starts at missing bytes.
 func (s *session) startFirst() {
-	if resp := s.run.take(); resp != nil {
+	if resp := s.run.Take(); resp != nil {
 		s.page = remote.IsPage(resp.ContentType)
 		if n, ok := s.partAt(resp.Offset); ok && s.dispatcher.Take(1, n) {
 			s.start(1, n, s.dispatcher.Last(1), resp)

@@ -10,7 +10,7 @@ import (
 // Receive reads the kept response, which has the whole content, into buf. Received counts the
 // bytes.
 func (r *Run) Receive(buf []byte, received func(n int64)) *errcode.Error {
-	resp := r.take()
+	resp := r.Take()
 	if resp == nil {
 		return errcode.Errorf(errcode.Reset, "the connection was closed")
 	}

@@ -118,8 +118,8 @@ func (r *Run) ContentType() string {
 	return r.kept.ContentType
 }
 
-// take returns the kept response and removes it.
-func (r *Run) take() *backend.Response {
+// Take returns the kept response and removes it.
+func (r *Run) Take() *backend.Response {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	resp := r.kept

@@ -14,6 +14,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/scope"
+	"godwit/actors/spool"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -72,8 +73,8 @@ type Config struct {
 	Publish func(id string, s *record.Snapshot)
 	// CreateTask records a task if there is none with its id.
 	CreateTask func(ctx context.Context, state *task.State) error
-	// Spooled reports whether the source of a transfer was written only for it.
-	Spooled func(spec *request.Spec) bool
+	// Spool has the sources that were written for one transfer only.
+	Spool *spool.Store
 	// DropTimeout is the timeout for removing such a source.
 	DropTimeout time.Duration
 }

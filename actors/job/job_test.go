@@ -23,6 +23,7 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/scope"
+	"godwit/actors/spool"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -91,7 +92,7 @@ func run(t *testing.T, source *actorstest.Source, m *meter, spec request.Spec) [
 	parent := &shard{given: &job.Created{Record: rec, Snapshot: rec.Snapshot()}, cfg: &job.Config{
 		Self: ownership.Owner{Node: "n", Incarnation: "1"}, Started: time.Now(), Alone: true, Records: store,
 		Stores: places.Stores{Backends: actorstest.Backends(source, map[string]storage.ObjectStore{"file": objects})},
-		Meter:  m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
+		Spool:  &spool.Store{}, Meter: m, Logger: logger, Random: store.Random, Readers: &fetch.Readers{},
 		HasOtherOwner: func(context.Context, *record.Transfer) bool { return false },
 		NewScope:      func() *scope.Scope { return scope.New(t.Context()) },
 		Publish:       func(string, *record.Snapshot) {},

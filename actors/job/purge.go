@@ -25,9 +25,9 @@ type (
 
 // removeRecord deletes the record, as the last effect of a transfer.
 func (t *job) removeRecord(ctx actor.Context) {
-	key, version, spec := t.rec.Key, t.rec.Version, t.state.Spec
+	key, version, remove := t.rec.Key, t.rec.Version, t.spoolRemover()
 	t.Await(ctx, func(c context.Context) any {
-		err := t.removeSpooled(c, &spec)
+		err := t.removeSpooled(c, remove)
 		if err == nil {
 			err = t.cfg.Records.Delete(c, key, version)
 		}

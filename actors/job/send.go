@@ -12,10 +12,10 @@ import (
 	"godwit/actors/places"
 	"godwit/actors/record"
 	"godwit/actors/send"
-	"godwit/storage"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -30,7 +30,14 @@ func (t *job) uploads() bool { return t.state.Spec.Direction == request.Upload }
 
 // carryOutSending carries out an effect of an upload; false for any other.
 func (t *job) carryOutSending(ctx actor.Context, e any) bool {
+	if !t.uploads() {
+		return false
+	}
 	switch e := e.(type) {
+	case transfer.Open:
+		t.openSource(ctx, e)
+	case transfer.SpoolSource:
+		t.spoolSource(ctx)
 	case transfer.Probe:
 		t.sending(ctx, (*send.Sender).Probe)
 	case transfer.OpenSession:
@@ -40,10 +47,8 @@ func (t *job) carryOutSending(ctx actor.Context, e any) bool {
 	case transfer.Send:
 		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Send(c, e.From) })
 	case transfer.Digest:
-		if !t.uploads() {
-			return false
-		}
-		t.sending(ctx, (*send.Sender).Digest)
+		digests := t.state.Digests()
+		t.withSender(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
 	default:
 		return false
 	}
@@ -59,17 +64,25 @@ func (t *job) unsent() bool {
 	return t.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
 }
 
-// sending runs requests of the upload, unless the run is finishing: a new session might not be
-// recorded. Events are reported before the run counts the work as ended.
+// sending runs requests to the destination.
 func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+	t.useLinks()
+	t.withSender(ctx, work)
+}
+
+// withSender runs work of the upload, unless the run is finishing: a new session might not be
+// recorded. Events are reported before the run counts the work as ended.
+func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run
 		return
 	}
-	t.useLinks()
 	run, reporter := t.run, t.Reporter(ctx)
 	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
 	sender := send.NewSender(t.cfg.Stores.UploadsOf(&t.state.Spec), run, t.content(run), t.upload(), report)
+	if sum, known := t.state.ExpectedCRC64(); known {
+		sender.Expect(sum)
+	}
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
@@ -81,11 +94,16 @@ func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context
 }
 
 func (t *job) content(run *fetch.Run) *send.Content {
-	stores := func(source string) (storage.ObjectStore, string) {
-		return t.cfg.Stores.Of(&t.state.Spec, source), places.Name(source)
+	spec, host := &t.state.Spec, places.Host(t.state.SourceURL())
+	sourceOf := func(s request.Segment) send.Source {
+		if spec.BetweenServers() {
+			return t.copySource(run)
+		}
+		return &send.Pinned{
+			Store: t.cfg.Stores.Of(spec, s.Source), Name: locator.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
+		}
 	}
-	host := places.Host(t.state.SourceURL())
-	return send.NewContent(run, t.state.Spec.Content(), stores, record.StoreError, func(n int64) { t.cfg.Meter.Sent(host, n) })
+	return send.NewContent(run, spec.Content(), sourceOf, func(n int64) { t.cfg.Meter.Sent(host, n) })
 }
 
 // upload returns the upload for its protocol.
@@ -96,9 +114,12 @@ func (t *job) upload() upload.Upload {
 		Replace: spec.Replaces(), SHA256: t.state.SHA256, Outgoing: spec.Outgoing, PartSize: spec.PartSize,
 		Connections: spec.Connections, MostConnections: t.run.Connections, Connected: t.run.Connected, Session: t.state.Session, Size: spec.ContentSize(),
 	}
+	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
 	switch {
 	case spec.Outgoing.Name != "":
 		u.Name = path.Base(spec.Outgoing.Name)
+	case spec.BetweenServers():
+		u.Name = locator.RemoteName(spec.Source) // without the query, which may be secret
 	case spec.Source != "":
 		u.Name = path.Base(places.Name(spec.Source))
 	}

@@ -14,6 +14,9 @@ import (
 // locationOf returns the location of a URL of a transfer. The access rules were applied to the URL
 // when the transfer got it.
 func locationOf(spec *request.Spec, url string) backend.Location {
+	if url == spec.Source && spec.BetweenServers() {
+		return backend.Location{URL: url, Headers: spec.SourceHeaders, Network: spec.SourceNetwork, Admitted: true}
+	}
 	return backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
 }
 

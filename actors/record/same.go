@@ -22,12 +22,22 @@ func SameSpec(a, b *request.Spec) bool {
 		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
 	}
 	there.Settings = a.Settings
+	if a.BetweenServers() {
+		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
+	}
 	return proto.Equal(encodeSpec(nil, a), encodeSpec(nil, &there)) && proto.Equal(secretOfSpec(a), secretOfSpec(&there))
 }
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
 	return locator.SchemeOf(s.RemoteURL()).ServesFiles() || slices.ContainsFunc(s.Mirrors, locator.Where(locator.Scheme.ServesFiles))
+}
+
+// needsAnyPair reports whether an upload has a source, a destination or a checksum that versions
+// before format 4 do not know for uploads.
+func needsAnyPair(s *request.Spec) bool {
+	to := locator.SchemeOf(s.Destination)
+	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")
 }
 
 // needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would

@@ -32,7 +32,7 @@ func encodeState(b *recordpb.Transfer, s *transfer.State) {
 	for _, p := range s.Pauses {
 		b.Pauses = append(b.Pauses, string(p))
 	}
-	b.Nonce = s.Nonce
+	b.Nonce, b.Spool = s.Nonce, s.Spool
 	b.Generation = encodeGeneration(b.Generation, &s.Gen)
 	b.Begins, b.MaybeBegun = int32(s.Begins), s.MaybeBegun
 	b.SourceIndex, b.SourcesTried = int32(s.SourceIndex), int32(s.SourcesTried)
@@ -142,7 +142,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
 	b.Parts, b.Begun = encodeParts(g.Ledger.Parts()), encodeParts(g.Ledger.Beginnings())
 	b.Hashed, b.HashedBytes, b.ServerChecksum = g.Hashed, g.HashedBytes, g.ServerChecksum.String()
-	b.Stored, b.Warning = g.Stored, EncodeError(g.Warning)
+	b.Stored, b.Warning, b.SpoolPin = g.Stored, EncodeError(g.Warning), encodePin(g.SpoolPin)
 	return b
 }
 
@@ -260,7 +260,7 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, Token: b.Token,
 		Upload: transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
 		Hashed: b.Hashed, HashedBytes: b.HashedBytes, ServerChecksum: decodeChecksum(b.ServerChecksum),
-		Stored: b.Stored, Warning: DecodeError(b.Warning),
+		Stored: b.Stored, Warning: DecodeError(b.Warning), SpoolPin: decodePin(b.SpoolPin),
 	}
 	if b.PartSize > 0 {
 		g.Plan.Size = fromSize(b.Size)

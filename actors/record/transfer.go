@@ -192,6 +192,9 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}
+	if needsAnyPair(&s.Spec) {
+		format = NewestFormat
+	}
 	return r.enclose(r.Body, format, owner, epoch)
 }
 

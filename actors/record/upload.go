@@ -168,7 +168,7 @@ func decodeUploads(list []*recordpb.Upload) (out []transfer.UploadRef) {
 
 // decodeSending decodes the fields of uploads.
 func decodeSending(s *transfer.State, b *recordpb.Transfer, secret *recordpb.Secret) {
-	s.SessionsLost, s.MaybeDuplicate = int(b.GetSessionsLost()), b.GetMaybeDuplicate()
+	s.SessionsLost, s.MaybeDuplicate, s.Spool = int(b.GetSessionsLost()), b.GetMaybeDuplicate(), b.GetSpool()
 	if s.Spec.Direction != request.Upload {
 		return
 	}

@@ -24,6 +24,11 @@ const pieceSize = 1 << 20
 type Content struct {
 	segments []segment
 	size     int64
+	// remote is the source if it is on a server.
+	remote    *Remote
+	pieceSize int64
+	// verify, if not nil, must succeed before the last bytes are sent.
+	verify func(context.Context) error
 	// run counts and limits the sent bytes; onSent is called with their number too.
 	run    *fetch.Run
 	onSent func(n int64)
@@ -36,18 +41,22 @@ type Content struct {
 type segment struct {
 	offset, size int64
 	text         []byte
-	source       *Pinned // nil for text
+	source       Source // nil for text
 }
 
-// Stores returns the store of a source and the source's name there; nil if there is none.
-type Stores func(source string) (storage.ObjectStore, string)
+// Source is one version of a file that is sent: a [Pinned] or a [Remote].
+type Source interface {
+	// OpenRange returns length bytes from offset on. The reader fails with an *errcode.Error, and
+	// withholds its last bytes if the file has changed, so that no server completes the upload.
+	OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error)
+	// Lost returns why the version cannot be read any more, nil if it can.
+	Lost() *errcode.Error
+}
 
-// NewContent returns the content made of segments. storeError converts an error of a store, onSent
-// is called for all sent bytes; run counts and limits them.
-func NewContent(
-	run *fetch.Run, segments []request.Segment, stores Stores, storeError func(error) *errcode.Error, counted func(n int64),
-) *Content {
-	c := &Content{run: run, onSent: counted}
+// NewContent returns the content made of segments. sourceOf returns the source of a segment that
+// has one. counted is called for all sent bytes; run counts and limits them.
+func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(request.Segment) Source, counted func(n int64)) *Content {
+	c := &Content{run: run, onSent: counted, pieceSize: pieceSize}
 	for _, s := range segments {
 		size := s.Size()
 		if size == 0 && s.Source == "" {
@@ -55,8 +64,10 @@ func NewContent(
 		}
 		at := segment{offset: c.size, size: size, text: s.Text}
 		if s.Source != "" {
-			store, name := stores(s.Source)
-			at.source = &Pinned{Store: store, Name: name, Pin: s.Pin, What: "the source", StoreError: storeError}
+			at.source = sourceOf(s)
+		}
+		if remote, ok := at.source.(*Remote); ok {
+			c.remote, c.pieceSize = remote, 1 // reading again would cost a request
 		}
 		c.segments = append(c.segments, at)
 		c.size += size
@@ -70,10 +81,12 @@ func (c *Content) Size() int64 { return c.size }
 // Mode returns the permissions of the file that is the whole content, 0 if there is none or it was
 // not opened yet.
 func (c *Content) Mode() fs.FileMode {
-	if len(c.segments) != 1 || c.segments[0].source == nil {
-		return 0
+	if len(c.segments) == 1 {
+		if stored, ok := c.segments[0].source.(*Pinned); ok {
+			return fs.FileMode(stored.mode.Load())
+		}
 	}
-	return fs.FileMode(c.segments[0].source.mode.Load())
+	return 0
 }
 
 // Lost returns why the content cannot be sent any more, nil if it can.
@@ -146,7 +159,7 @@ func (r *rawReader) next() error {
 	if s.source == nil {
 		return nil
 	}
-	body, err := s.source.Open(r.ctx, r.at-s.offset)
+	body, err := s.source.OpenRange(r.ctx, r.at-s.offset, min(s.offset+s.size, r.end)-r.at)
 	r.body = body
 	return err
 }
@@ -176,20 +189,7 @@ func (r *rawReader) readSegment(s *segment, p []byte) (int, error) {
 	case s.source == nil:
 		return copy(p, s.text[r.at-s.offset:]), nil
 	}
-	n, err := r.body.Read(p)
-	// The last bytes are withheld if the source has changed, so that no server completes the upload.
-	if r.at+int64(n) == min(s.offset+s.size, r.end) {
-		if e := s.source.check(r.body); e != nil {
-			return 0, e
-		}
-	}
-	switch {
-	case err == nil || n > 0 && errors.Is(err, io.EOF):
-		return n, nil
-	case errors.Is(err, io.EOF):
-		return n, s.source.Changed()
-	}
-	return n, s.source.StoreError(err)
+	return r.body.Read(p)
 }
 
 // Close implements io.Closer.
@@ -214,6 +214,8 @@ type reader struct {
 	mu     sync.Mutex
 	raw    *rawReader
 	closed bool
+	// failed is the error of Content.verify.
+	failed error
 	// at is the offset of the current piece, size and crc are those of its bytes so far.
 	at, size int64
 	crc      uint64
@@ -226,13 +228,21 @@ func (r *reader) Read(p []byte) (int, error) {
 	if r.closed {
 		return 0, io.ErrClosedPipe
 	}
+	if r.failed != nil {
+		return 0, r.failed
+	}
 	r.content.run.AwaitSource(1)
 	n, err := r.raw.Read(p[:r.content.run.ChunkSize(len(p))])
 	r.content.run.AwaitSource(-1)
 	if n > 0 {
 		r.crc, r.size = crc64nvme.Update(r.crc, p[:n]), r.size+int64(n)
-		if r.size >= pieceSize || r.raw.at == r.raw.end {
+		if r.size >= r.content.pieceSize || r.raw.at == r.raw.end {
 			r.addSum()
+		}
+		if verify := r.content.verify; verify != nil && r.raw.at == r.content.size {
+			if r.failed = verify(r.raw.ctx); r.failed != nil {
+				return 0, r.failed
+			}
 		}
 		r.content.onSent(int64(n))
 		if waitErr := r.content.run.Sent(n); waitErr != nil && err == nil {

@@ -2,6 +2,7 @@ package send
 
 import (
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"sync/atomic"
@@ -54,6 +55,42 @@ func (p *Pinned) Open(ctx context.Context, offset int64) (io.ReadCloser, error) 
 	}
 	p.mode.Store(uint32(info.Mode))
 	return body, nil
+}
+
+// OpenRange implements [Source].
+func (p *Pinned) OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	body, err := p.Open(ctx, offset)
+	if err != nil {
+		return nil, err
+	}
+	return &pinnedRange{ReadCloser: body, source: p, left: length}, nil
+}
+
+// pinnedRange reads the next left bytes of stored content.
+type pinnedRange struct {
+	io.ReadCloser
+	source *Pinned
+	left   int64
+}
+
+func (r *pinnedRange) Read(p []byte) (int, error) {
+	if r.left == 0 {
+		return 0, io.EOF
+	}
+	n, err := r.ReadCloser.Read(p[:min(int64(len(p)), r.left)])
+	if int64(n) == r.left {
+		if e := r.source.check(r.ReadCloser); e != nil {
+			return 0, e
+		}
+	}
+	r.left -= int64(n)
+	switch {
+	case err == nil || n > 0 && errors.Is(err, io.EOF):
+		return n, nil
+	case errors.Is(err, io.EOF):
+		return n, r.source.Changed()
+	}
+	return n, r.source.StoreError(err)
 }
 
 // check fails if a body from Open is a file that was written to since. An object of S3 cannot change

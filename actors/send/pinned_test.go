@@ -11,7 +11,6 @@ import (
 	"godwit/actors/fetch"
 	"godwit/actors/send"
 	"godwit/storage"
-	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
@@ -43,8 +42,7 @@ func TestFileChangesWhileItIsRead(t *testing.T) {
 			}
 			store := files{info: storage.ObjectInfo{Size: 8, ModTime: made}}
 			content := send.NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: path, Pin: send.PinOf(store.info)}},
-				func(source string) (storage.ObjectStore, string) { return store, source },
-				func(err error) *errcode.Error { return errcode.Errorf(errcode.StoreUnavailable, "%v", err) }, func(int64) {})
+				storedIn(store), func(int64) {})
 			r, err := content.Open(t.Context(), 0, 8)
 			if err != nil {
 				t.Fatal(err)

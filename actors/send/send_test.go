@@ -70,13 +70,18 @@ func (r *rig) pin(name string) request.Pin {
 	return send.PinOf(info)
 }
 
+// storedIn returns the sources of segments that are in a store.
+func storedIn(store storage.ObjectStore) func(request.Segment) send.Source {
+	return func(s request.Segment) send.Source {
+		return &send.Pinned{Store: store, Name: s.Source, Pin: s.Pin, What: "the source", StoreError: func(err error) *errcode.Error {
+			return &errcode.Error{Code: errcode.StoreUnavailable, Message: "away", Err: err}
+		}}
+	}
+}
+
 func (r *rig) content() *send.Content {
 	store := r.calls.Objects(r.objects)
-	stores := func(source string) (storage.ObjectStore, string) { return store, source }
-	storeError := func(err error) *errcode.Error {
-		return &errcode.Error{Code: errcode.StoreUnavailable, Message: "away", Err: err}
-	}
-	return send.NewContent(r.run, r.form, stores, storeError, func(n int64) { r.sent += n })
+	return send.NewContent(r.run, r.form, storedIn(store), func(n int64) { r.sent += n })
 }
 
 // do makes one request, and applies the reported progress to the session.
@@ -224,7 +229,7 @@ func TestSourceChanges(t *testing.T) {
 			if len(r.far.Arrived(r.upload.URL)) > 0 || r.far.Read() > chunk {
 				t.Errorf("%s, %s: %d bytes were sent", name, protocol, r.far.Read())
 			}
-			if _, ok := r.do((*send.Sender).Digest).(transfer.BodyLost); !ok {
+			if _, ok := r.do(digest).(transfer.BodyLost); !ok {
 				t.Errorf("%s: a digest was made", name)
 			}
 		}
@@ -238,7 +243,7 @@ func TestStoreAway(t *testing.T) {
 	if ev, ok := r.send(0).(transfer.SendFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
 		t.Errorf("%T %+v", ev, ev)
 	}
-	if ev, ok := r.do((*send.Sender).Digest).(transfer.StoreFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
+	if ev, ok := r.do(digest).(transfer.StoreFailed); !ok || ev.Err.Code != errcode.StoreUnavailable {
 		t.Errorf("%T %+v", ev, ev)
 	}
 }
@@ -347,10 +352,7 @@ func TestReadFails(t *testing.T) {
 	} {
 		r := newRig(t, remote.ProtocolPut)
 		store := failing{r.objects, test.err}
-		storeError := func(err error) *errcode.Error {
-			return &errcode.Error{Code: errcode.StoreUnavailable, Message: "away", Err: err}
-		}
-		c := send.NewContent(r.run, r.form, func(source string) (storage.ObjectStore, string) { return store, source }, storeError, func(int64) {})
+		c := send.NewContent(r.run, r.form, storedIn(store), func(int64) {})
 		body, err := c.Open(t.Context(), 0, c.Size())
 		if err != nil {
 			t.Fatal(err)
@@ -409,3 +411,5 @@ func TestLongNames(t *testing.T) {
 		t.Errorf("%d parts were reported, want those whose names are a mebibyte together", parts)
 	}
 }
+
+func digest(s *send.Sender, ctx context.Context) transfer.Event { return s.Digest(ctx, nil) }

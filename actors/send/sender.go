@@ -1,17 +1,22 @@
 package send
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"io"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/minio/crc64nvme"
 
 	"godwit/actors/fetch"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 )
@@ -28,6 +33,9 @@ type Sender struct {
 	content  *Content
 	upload   upload.Upload
 	report   func(transfer.Event)
+	// expected is the CRC of the content, if it is known; mismatch is the error for another one.
+	expected content.Checksum
+	mismatch atomic.Pointer[errcode.Error]
 
 	mu sync.Mutex
 	// session is the state of the upload on the server, including this run's part; refs is the
@@ -104,22 +112,72 @@ func (s *Sender) Send(ctx context.Context, from int64) transfer.Event {
 	return s.answered(ctx, answer)
 }
 
-// Digest computes the SHA-256 of the content.
-func (s *Sender) Digest(ctx context.Context) transfer.Event {
-	h := sha256.New()
-	if err := s.content.copy(ctx, h, 0, s.content.Size()); err != nil {
-		if e := asError(err); e.Code != errcode.SourceChanged {
-			return transfer.StoreFailed{Err: e}
-		}
-		return transfer.BodyLost{Err: asError(err)}
+// Digest computes the SHA-256 and the CRC-64/NVME of the content, and its digests in other algorithms.
+func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event {
+	if !slices.Contains(algorithms, "sha256") {
+		algorithms = append([]string{"sha256"}, algorithms...)
 	}
-	return transfer.Digested{SHA256: hex.EncodeToString(h.Sum(nil))}
+	digester, crc := content.NewDigester(algorithms...), crc64nvme.New()
+	sinks := []io.Writer{digester, crc}
+	if s.content.remote != nil {
+		sinks = append(sinks, limiter{s.run})
+		defer func() { s.run.RemoveInFlight(s.run.InFlight()) }()
+	}
+	err := s.content.copy(ctx, io.MultiWriter(sinks...), 0, s.content.Size())
+	switch lost := s.content.Lost(); {
+	case lost != nil:
+		return transfer.BodyLost{Err: lost}
+	case err != nil && s.content.remote != nil:
+		return s.failed(ctx, &upload.Failure{Err: asError(err)})
+	case err != nil:
+		return transfer.StoreFailed{Err: asError(err)}
+	}
+	sum, other := digester.Sums()
+	return transfer.Digested{SHA256: sum, Other: other, CRC64: crc.Sum64()}
+}
+
+// limiter applies the rate limit of a run to bytes from a server that are not sent.
+type limiter struct{ run *fetch.Run }
+
+func (l limiter) Write(p []byte) (int, error) {
+	if l.run.Finishing() {
+		return 0, upload.Stopping().Err
+	}
+	return len(p), l.run.Sent(len(p))
+}
+
+// Expect makes the upload fail unless its bytes have a CRC-64/NVME. Where they are sent in order, the
+// last ones are withheld, so that the server completes nothing.
+func (s *Sender) Expect(sum content.Checksum) {
+	s.expected = sum
+	if s.session.PartSize > 0 {
+		return
+	}
+	s.content.verify = func(ctx context.Context) error {
+		crc, err := s.checksum(ctx)
+		if err != nil {
+			return err
+		}
+		if e := s.compare(crc, "the upload was not completed"); e != nil {
+			s.mismatch.Store(e)
+			return errcode.Errorf(errcode.SourceChanged, "%s", e.Message)
+		}
+		return nil
+	}
+}
+
+func (s *Sender) compare(crc uint64, outcome string) *errcode.Error {
+	found := content.CRC64Checksum(crc)
+	if s.expected == (content.Checksum{}) || found == s.expected {
+		return nil
+	}
+	return errcode.Errorf(errcode.Mismatch, "the bytes from the source have %s, but %s was expected; %s", found, s.expected, outcome)
 }
 
 // failed returns the event for a failure: BodyLost if the content has changed, nil if the request
 // was never started.
 func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
-	lost := s.content.Lost()
+	lost := cmp.Or(s.mismatch.Load(), s.content.Lost())
 	switch {
 	case lost != nil:
 		return transfer.BodyLost{Err: lost}
@@ -127,6 +185,9 @@ func (s *Sender) failed(ctx context.Context, f *upload.Failure) transfer.Event {
 		return nil
 	}
 	ev := transfer.SendFailed{Err: f.Err, Unknown: f.Unknown, Lost: f.Lost, Sent: f.Sent}
+	if from := s.content.remote; from != nil && f.Answer == nil && f.Err.Code.Class() == errcode.Transient {
+		ev.Err = cmp.Or(from.failure.Load(), f.Err) // a writer may report a failed source as a lost connection
+	}
 	if a := f.Answer; a != nil {
 		ev.Response, ev.Body, ev.BodySize = a.Shown, a.Body, a.Size
 	}
@@ -181,9 +242,21 @@ func withPart(parts []remote.SessionPart, p remote.SessionPart) []remote.Session
 	return append(append(out, p), parts...)
 }
 
-// answered returns the event for a complete upload. The checksum is combined from confirmed ranges
-// and bytes that were read since.
+// answered returns the event for a complete upload.
 func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event {
+	crc, err := s.checksum(ctx)
+	if err != nil {
+		return s.unreadable(ctx, err)
+	}
+	if e := s.compare(crc, "the destination has the wrong content"); e != nil {
+		return transfer.BodyLost{Err: e}
+	}
+	return transfer.Answered{Response: a.Shown, Body: a.Body, BodySize: a.Size, CRC64: crc}
+}
+
+// checksum returns the CRC-64/NVME of the content, combined from confirmed ranges and bytes that were
+// read since.
+func (s *Sender) checksum(ctx context.Context) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at, crc := s.session.Offset, s.session.CRC64
@@ -193,17 +266,13 @@ func (s *Sender) answered(ctx context.Context, a *upload.Answer) transfer.Event 
 		}
 		gap, err := s.content.CRC64(ctx, at, p.Offset-at)
 		if err != nil {
-			return s.unreadable(ctx, err)
+			return 0, err
 		}
 		crc = storage.CombineCRC64(crc, gap, p.Offset-at)
 		crc, at = storage.CombineCRC64(crc, p.CRC64, p.Size), p.Offset+p.Size
 	}
 	rest, err := s.content.CRC64(ctx, at, s.content.Size()-at)
-	if err != nil {
-		return s.unreadable(ctx, err)
-	}
-	crc = storage.CombineCRC64(crc, rest, s.content.Size()-at)
-	return transfer.Answered{Response: a.Shown, Body: a.Body, BodySize: a.Size, CRC64: crc}
+	return storage.CombineCRC64(crc, rest, s.content.Size()-at), err
 }
 
 // unreadable returns the event for content that cannot be read, so that the checksum of the upload

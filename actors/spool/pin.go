@@ -28,6 +28,9 @@ func (s *Store) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Er
 	if err := s.checkSpooled(spec); err != nil {
 		return err
 	}
+	if spec.BetweenServers() { // the source is opened when the transfer runs
+		return record.CheckSize(spec)
+	}
 	if snap, err := s.Find(ctx, spec.ID); err == nil && sameSources(&snap.State.Spec, spec) {
 		copyPins(&spec.Outgoing, &snap.State.Spec.Outgoing)
 	} else if err := checkAge(spec, time.Now()); err != nil {

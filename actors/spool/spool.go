@@ -14,6 +14,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/parts"
 )
 
@@ -44,21 +45,29 @@ func (s *Store) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 		}
 	}
 	url = folder + strings.ToLower(ulid.Make().String())
-	token := record.NewNonce() + record.NewNonce()
-	up, err := store.Begin(ctx, places.Name(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce(), r)
 	if err != nil {
 		return "", 0, spoolError(err)
+	}
+	return url, info.Size, nil
+}
+
+// write stores the content of r at a URL. Errors of r are returned as they are.
+func (s *Store) write(ctx context.Context, store storage.ObjectStore, url, token string, r io.Reader) (info storage.ObjectInfo, err error) {
+	up, err := store.Begin(ctx, locator.NameInStore(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+	if err != nil {
+		return info, err
 	}
 	opts := storage.CompleteOptions{Token: token}
 	parts, err := spoolParts(ctx, store, up, r, &opts)
 	if err == nil {
-		_, err = store.Complete(ctx, up, parts, opts)
+		info, err = store.Complete(ctx, up, parts, opts)
 	}
 	if err != nil {
 		s.dropSpooled(ctx, store, up)
-		return "", 0, spoolError(err)
 	}
-	return url, opts.Size, nil
+	info.Size = opts.Size
+	return info, err
 }
 
 // spoolParts stores the content of r in parts and computes its size and checksum.

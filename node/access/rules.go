@@ -79,10 +79,13 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 			return e
 		}
 	}
+	if spec.BetweenServers() {
+		return r.checkOrigin(spec)
+	}
 	return r.checkRead(spec)
 }
 
-// checkOrigin judges where a download comes from.
+// checkOrigin checks the source of a download, or of a copy between two servers.
 func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
 	if locator.SchemeOf(spec.Source).IsStore() {
 		return r.checkRead(spec)

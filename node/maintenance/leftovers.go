@@ -64,6 +64,7 @@ func readClaims(ctx context.Context, records storage.RecordStore) (*claims, erro
 func (c *claims) add(t *recordpb.Transfer) {
 	if t.GetSpec().GetDirection() == string(request.Upload) {
 		c.sources[t.GetSpec().GetShownSource()] = true
+		c.sources[t.GetSpool()] = true
 		return
 	}
 	destination := t.GetSpec().GetDestination()

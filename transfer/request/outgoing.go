@@ -10,7 +10,8 @@ import (
 // Outgoing has the options of an upload.
 type Outgoing struct {
 	Protocol remote.Protocol
-	// SourcePin is the version of the source at the creation of the transfer.
+	// SourcePin is the version of a stored source at the creation of the transfer. For a source on a
+	// server it has size and time of the version that is being sent.
 	SourcePin Pin
 	// Spooled: the source was written only for this transfer, and is removed with it.
 	Spooled bool
@@ -29,7 +30,7 @@ type Outgoing struct {
 	DigestHeaders bool
 	// Expect asks for leave before the body is sent (RFC 9110, section 10.1.1).
 	Expect bool
-	// InPlace writes to an SFTP server under the final name, without a temporary file.
+	// InPlace writes to a file server under the final name, without a temporary file.
 	InPlace bool
 	// AllowedHosts are origins, such as https://h:8443, to which content and headers
 	// may go besides that of the destination.

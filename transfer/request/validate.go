@@ -38,7 +38,7 @@ const (
 // change its argument. The error names the field, never a secret value.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	for _, step := range [...]func(*Spec) *errcode.Error{
-		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, normalizeAccounts, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeRequest, checkNetwork,
+		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, normalizeAccounts, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeSourceEnd, normalizeRequest, checkNetwork,
 		normalizeChecksum, checkNumbers, normalizeRecoverable, checkLabels,
 		checkSets, normalizeAttention, normalizeNotifications,
 	} {
@@ -52,7 +52,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 func normalizeID(s *Spec) *errcode.Error { return CheckID(s.ID) }
 
 func normalizeEnums(s *Spec) *errcode.Error {
-	if !oneOf(&s.Direction, Download, Upload) {
+	if !oneOf(&s.Direction, DirectionTo(s.Destination), Download, Upload) {
 		return errcode.Invalid(errcode.Enum, "direction", "it is DOWNLOAD or UPLOAD")
 	}
 	if !oneOf(&s.IfExists, IfExistsFail, IfExistsOverwrite, IfExistsSkip) {
@@ -157,9 +157,6 @@ func checkBody(s *Spec) *errcode.Error {
 func normalizeChecksum(s *Spec) *errcode.Error {
 	if s.Declared != (content.Checksum{}) {
 		declared, err := content.ReadChecksum(s.Declared.String())
-		if err == nil && s.Direction == Upload {
-			err = errcode.Invalid(errcode.Checksum, "checksum", "of an upload only a SHA-256 can be declared")
-		}
 		if err != nil {
 			return err
 		}

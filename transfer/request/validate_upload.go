@@ -66,8 +66,7 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 	case s.Source == "":
 		return errcode.Invalid(errcode.DestInvalid, "source", "an upload needs a source or a form")
 	}
-	near, err := locator.ParseLocation(s.Source, "source")
-	s.Source = near.String()
+	s.Source, err = locator.NormalizeSource(s.Source, "source")
 	return err
 }
 

@@ -42,7 +42,13 @@ func TestNormalizeUploadRefuses(t *testing.T) {
 		code   errcode.Code
 	}{
 		{"no source", goodUpload, func(s *Spec) { s.Source = "" }, "source", errcode.DestInvalid},
-		{"source is a URL", goodUpload, func(s *Spec) { s.Source = "http://h/" + canary }, "source", errcode.DestInvalid},
+		{"source is no place", goodUpload, func(s *Spec) { s.Source = "gopher://h/" + canary }, "source", errcode.URLScheme},
+		{"source is the destination", goodUpload, func(s *Spec) { s.Source = s.Destination }, "destination", errcode.DestInvalid},
+		{"headers for a stored source", goodUpload, func(s *Spec) { s.SourceHeaders = []remote.Header{{Name: "A", Value: canary}} }, "source", errcode.Field},
+		{"header for a source on a file server", goodUpload, func(s *Spec) {
+			s.Source, s.SourceHeaders = "ftp://h/a", []remote.Header{{Name: "A", Value: canary}}
+		}, "source.headers", errcode.Field},
+		{"resolver for two servers", goodUpload, func(s *Spec) { s.Source, s.Resolver.URL = "ftp://h/a", "http://h/"+canary }, "resolver", errcode.Field},
 		{"destination is a file", goodUpload, func(s *Spec) { s.Destination = "file:///d/x" }, "destination", errcode.URLScheme},
 		{"allowed host with a path", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"https://h/x"} }, "upload.allowedHosts", errcode.URLInvalid},
 		{"allowed host is none", goodUpload, func(s *Spec) { s.Outgoing.AllowedHosts = []string{"a b"} }, "upload.allowedHosts", errcode.URLInvalid},
