@@ -33,9 +33,14 @@ const (
 	atATime = 2
 )
 
+// storeLatency is how long a request to S3 takes in the same region.
+var storeLatency = proxy.Delay{Min: 30 * time.Millisecond, Max: 100 * time.Millisecond}
+
 // MixOptions say what a mix is made of. Zero values stand for its own.
 type MixOptions struct {
 	Binary string
+	// OldBinary is an earlier release that the nodes start with, "" for none.
+	OldBinary string
 	// Folder takes everything that is written, the history too.
 	Folder string
 	Nodes  int
@@ -43,6 +48,8 @@ type MixOptions struct {
 	// "memory": like s3, but with a server in this process, which takes less of the
 	// machine.
 	Store string
+	// NearStore: a state store in S3 responds at once, and not after storeLatency.
+	NearStore bool
 	// Seed makes the harness decide the same again. What nodes do it does not
 	// decide, and so not which of them run when a decision is due.
 	Seed uint64
@@ -95,6 +102,8 @@ type mix struct {
 	// at which a node died. Only the goroutine that decides uses them.
 	guest *nodes.Node
 	calls int
+	// rollingOut is the binary that nodes are being upgraded to; the same goroutine uses it.
+	rollingOut string
 
 	mu    sync.Mutex // guards what follows
 	rules []*proxy.Rule
@@ -113,7 +122,7 @@ type mix struct {
 // promises are in the report.
 func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	opts = opts.withDefaults()
-	m := &mix{opts: opts, held: map[*nodes.Node]bool{}, faults: map[string]int{}}
+	m := &mix{opts: opts, held: map[*nodes.Node]bool{}, faults: map[string]int{}, rollingOut: opts.Binary}
 	defer m.close()
 	if err := m.prepare(ctx); err != nil {
 		return MixReport{}, err

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,7 +44,7 @@ func (m *mix) prepare(ctx context.Context) error {
 	starting, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()
 	m.c, err = nodes.New(starting, nodes.Options{
-		Binary: m.opts.Binary, Folder: m.opts.Folder, Nodes: m.opts.Nodes, Store: store, Seed: m.opts.Seed,
+		Binary: cmp.Or(m.opts.OldBinary, m.opts.Binary), Folder: m.opts.Folder, Nodes: m.opts.Nodes, Store: store, Seed: m.opts.Seed,
 		Driver: m.opts.Driver, Recorder: m.rec, Logf: m.opts.Logf,
 	})
 	if m.c != nil {
@@ -91,6 +92,9 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	options := proxy.Options{Server: server, Seed: m.opts.Seed, Clock: m.rec.Now, Record: m.rec.Add}
 	if m.keepsState() {
 		options.State = "state/cluster"
+	}
+	if !m.opts.NearStore {
+		options.Latency = storeLatency
 	}
 	if m.proxy, err = proxy.New(options); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +34,31 @@ func TestMix(t *testing.T) {
 	}
 }
 
+// TestRollingUpgrade replaces the last release with this version, one node after another, under load.
+func TestRollingUpgrade(t *testing.T) {
+	long(t)
+	old, err := nodes.BuildCommit(t.Context(), t.TempDir(), nodes.LastRelease)
+	if errors.Is(err, nodes.ErrNoHistory) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	r, err := RunMix(t.Context(), MixOptions{
+		Binary: binary(t), OldBinary: old, Scenario: Scenario{Name: faultUpgrade, Kinds: []string{faultUpgrade}}, Folder: t.TempDir(),
+		Store: "memory", NearStore: true, Seed: 1, Duration: 12 * time.Second, Pause: time.Second, Transfers: 10, Size: 8 * mib, Logf: t.Logf,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(r.String())
+	for _, v := range r.Violations() {
+		t.Error(v)
+	}
+	if r.Faults[faultUpgrade] == 0 || r.Verified == 0 {
+		t.Error("nothing was judged")
+	}
+}
+
 // TestNemeses holds the tables of faults and scenarios against each other.
 func TestNemeses(t *testing.T) {
 	kinds := map[string]bool{}
@@ -43,7 +69,7 @@ func TestNemeses(t *testing.T) {
 		kinds[n.Kind] = true
 	}
 	for _, s := range Scenarios {
-		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Scenario: s}, links: new(nodes.Network), proxy: new(proxy.Proxy)}
+		m := &mix{opts: MixOptions{Store: "s3", Nodes: 3, Scenario: s, OldBinary: "old"}, links: new(nodes.Network), proxy: new(proxy.Proxy)}
 		for _, kind := range s.Kinds {
 			if !slices.ContainsFunc(m.able(), func(n Nemesis) bool { return n.Kind == kind || strings.HasPrefix(n.Kind, kind+".") }) {
 				t.Errorf("%s wants %s, which is no fault", s.Name, kind)

@@ -24,6 +24,8 @@ const (
 	needState
 	// needMany: three nodes or more.
 	needMany
+	// needOld: the binary of an earlier release.
+	needOld
 )
 
 // Nemesis is a way to make a mix's life hard, a row of [Nemeses].
@@ -62,7 +64,7 @@ type strike struct {
 }
 
 // Nemeses are all there are.
-var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, sideNemeses)
+var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, sideNemeses, upgradeNemeses)
 
 // able are the nemeses that can strike here.
 func (m *mix) able() []Nemesis {
@@ -78,6 +80,9 @@ func (m *mix) able() []Nemesis {
 	}
 	if m.opts.Nodes >= 3 {
 		have |= needMany
+	}
+	if m.opts.OldBinary != "" {
+		have |= needOld
 	}
 	var table []Nemesis
 	for _, n := range Nemeses {

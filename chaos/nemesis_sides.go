@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	mathrand "math/rand/v2"
+	"time"
 
 	"godwit/chaos/proxy"
 	"godwit/chaos/servers"
@@ -23,12 +24,22 @@ var storeNemeses = []Nemesis{
 	{Kind: "store.expire", About: "uploads are gone when their next part comes", Needs: needObjects, Weight: 3, Strike: strikeStore(proxy.Rule{Ops: []string{"upload.part"}, Do: proxy.Refuse, Status: 404, Code: "NoSuchUpload", Chance: 0.05})},
 	{Kind: "store.complete", About: "a publication is answered with 200 and an error in the body", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Ops: []string{"upload.complete"}, Do: proxy.Refuse, Status: 200, After: true, Chance: 0.5})},
 	{Kind: "store.truncate", About: "answers end in the middle of their body", Needs: needObjects, Weight: 3, Strike: strikeStore(proxy.Rule{Do: proxy.Truncate, Chance: 0.2})},
-	{Kind: "store.slow", About: "calls take a second longer", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Delay: 1e9})},
+	{Kind: "store.slow", About: "calls take a second longer", Needs: needObjects, Weight: 4, Strike: strikeStore(proxy.Rule{Delay: proxy.Delay{Min: time.Second}})},
+	{Kind: "store.tails", About: "one call in fifty takes 1 to 6 s longer", Needs: needState, Weight: 5, Strike: strikeStoreFor(5, 20, proxy.Rule{Scope: proxy.State, Chance: 0.02, Delay: proxy.Delay{Min: time.Second, Max: 6 * time.Second}})},
+	{Kind: "store.throttle", About: "calls above 20 per second get 503 SlowDown", Needs: needState, Weight: 5, Strike: strikeStoreFor(5, 20, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Limit: 20})},
+	{Kind: "store.outage", About: "all calls of all nodes get 503 for up to 30 s", Needs: needState, Weight: 3, Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Code: "ServiceUnavailable"})},
+	{Kind: "store.silent", About: "no call of any node gets a response for up to 30 s", Needs: needState, Weight: 2, Strike: strikeStoreFor(2, 30, proxy.Rule{Scope: proxy.State, Do: proxy.Hang})},
+	{Kind: "store.keys", About: "the keys for the state store have expired", Needs: needState, Weight: 4, Strike: strikeStoreFor(1, 10, proxy.Rule{Scope: proxy.State, Do: proxy.Refuse, Status: 400, Code: "ExpiredToken"})},
 }
 
 func strikeStore(rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
+	return strikeStoreFor(2, 12, rule)
+}
+
+// strikeStoreFor applies a rule for a random number of seconds between from and to.
+func strikeStoreFor(from, to float64, rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
-		hold := m.lasts(dice, 2, 12)
+		hold := m.lasts(dice, from, to)
 		if !m.room() {
 			return nil
 		}

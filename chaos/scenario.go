@@ -28,11 +28,12 @@ var Scenarios = []Scenario{
 	{Name: "pause", About: "stop a node for a while, as a machine that hangs, and let it go on", Kinds: []string{"stop"}},
 	{Name: "drain", About: "drain, restart, add and remove nodes", Kinds: []string{"drain", "restart", "join"}},
 	{Name: "partition", About: "cut nodes off from each other, both ways or one, and from the store", Kinds: []string{"cut", "link"}},
-	{Name: "store", About: "have the store lose, refuse, delay and repeat calls", Kinds: []string{"store", "cut.store"}},
+	{Name: "store", About: "have the store lose, refuse, throttle, delay and repeat calls, and be away", Kinds: []string{"store", "cut.store"}},
 	{Name: "far", About: "have origins, receivers of uploads and of webhooks misbehave", Kinds: []string{"origin", "far", "receiver"}},
 	{Name: "upload", About: "kill nodes that send uploads", Kinds: []string{"kill", "far"}, Load: mixUpload},
 	{Name: "group", About: "kill nodes under transfer groups, one of which runs its members one by one", Kinds: []string{"kill"}, Load: mixGrouped},
 	{Name: "complete", About: "kill nodes under completion groups, whose webhooks fail", Kinds: []string{"kill", "receiver"}, Load: mixCompletion},
+	{Name: faultUpgrade, About: "upgrade from the last release one node after another, go back, and kill nodes meanwhile", Kinds: []string{faultUpgrade, "kill"}},
 	{Name: "torture", About: "kill a single node at one call to the store after the other, done or not", Kinds: []string{"kill.call"}, Nodes: 1},
 }
 
@@ -47,6 +48,9 @@ func FindScenario(name string) (Scenario, error) {
 	}
 	return Scenario{}, fmt.Errorf("no scenario has the name %q, these do: %s", name, strings.Join(names, ", "))
 }
+
+// Upgrades reports whether the scenario needs [MixOptions.OldBinary].
+func (s Scenario) Upgrades() bool { return slices.Contains(s.Kinds, faultUpgrade) }
 
 // has tells whether a kind of fault strikes.
 func (s Scenario) has(kind string) bool {

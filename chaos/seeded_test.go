@@ -122,7 +122,7 @@ func TestSeededBugsAreSeen(t *testing.T) {
 		t.Run(b.name, func(t *testing.T) {
 			r, err := RunMix(t.Context(), MixOptions{
 				Binary: buildSeeded(t, b.name), Folder: t.TempDir(), Scenario: Scenario{Name: b.name, Kinds: b.kinds},
-				Store: "memory", Seed: 1, Duration: 20 * time.Second, Pause: time.Second, Transfers: 12, Logf: t.Logf,
+				Store: "memory", NearStore: true, Seed: 1, Duration: 20 * time.Second, Pause: time.Second, Transfers: 12, Logf: t.Logf,
 			})
 			if err != nil {
 				t.Fatal(err)

@@ -37,7 +37,6 @@ type Node struct {
 	*client.Client
 
 	driver Driver
-	binary string
 	state  string
 	args   []string
 	env    []string
@@ -47,6 +46,7 @@ type Node struct {
 	mu     sync.Mutex // guards what follows
 	proc   Running    // the last one, nil before the first
 	data   string     // its data folder
+	binary string     // that of its next life
 	lives  int
 	paused bool
 	// wanted tells that the harness has ended the present life, excused that it may
@@ -125,6 +125,20 @@ func (n *Node) recordEnd(proc Running, life int) {
 	wanted := n.proc != proc || n.wanted || n.excused
 	n.mu.Unlock()
 	n.rec.Add(history.Event{Node: n.Name, Life: life, Process: &history.Process{Step: history.StepEnd, Code: code, Wanted: wanted}})
+}
+
+// Binary returns the program that the node runs from its next start on.
+func (n *Node) Binary() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.binary
+}
+
+// SetBinary replaces the program for the next start.
+func (n *Node) SetBinary(path string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.binary = path
 }
 
 // Life is the number of its present or last life, from 1.

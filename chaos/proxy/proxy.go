@@ -17,6 +17,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"godwit/chaos/history"
 )
 
@@ -27,6 +29,8 @@ type Options struct {
 	// State is "bucket/prefix" of the state store, or "bucket"; "" where there are
 	// no records.
 	State string
+	// Latency delays every call for a record, in addition to the rules.
+	Latency Delay
 	// Seed makes the same random decisions again.
 	Seed uint64
 	// Clock is the time since the run began; nil counts from New.
@@ -89,7 +93,11 @@ func (p *Proxy) Set(rules ...Rule) {
 	defer p.mu.Unlock()
 	p.rules = nil
 	for _, r := range rules {
-		p.rules = append(p.rules, &live{Rule: r})
+		l := &live{Rule: r}
+		if r.Limit > 0 {
+			l.limiter = rate.NewLimiter(rate.Limit(r.Limit), r.Limit)
+		}
+		p.rules = append(p.rules, l)
 	}
 }
 
@@ -147,16 +155,19 @@ func (p *Proxy) Close() error {
 	return all
 }
 
-// strike returns the rule that decides.
-func (p *Proxy) strike(c *call) *Rule {
+// strike returns the rule that decides, and how long the call waits.
+func (p *Proxy) strike(c *call) (_ *Rule, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if c.seen.Record {
+		delay = p.opts.Latency.at(p.dice.Float64())
+	}
 	for _, l := range p.rules {
 		if l.strikes(c, p.dice.Float64()) {
-			return &l.Rule
+			return &l.Rule, delay + l.Delay.at(p.dice.Float64())
 		}
 	}
-	return &Rule{}
+	return &Rule{}, delay
 }
 
 // idle waits, or returns when the client has gone or the proxy is closed.

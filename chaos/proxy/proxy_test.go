@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
@@ -112,6 +113,32 @@ func TestDuplicate(t *testing.T) {
 	want := []string{"PUT /results/a first", "PUT /results/b other", "PUT /results/a second", "PUT /results/a first"}
 	if !slices.Equal(s.asked, want) {
 		t.Errorf("%q", s.asked)
+	}
+}
+
+// TestLimit: calls above the limit are refused. A slow machine only lets more of them pass.
+func TestLimit(t *testing.T) {
+	s := newStage(t)
+	s.Set(proxy.Rule{Do: proxy.Refuse, Limit: 2})
+	for n := 0; n < 1000; n++ {
+		status, _ := s.put(t, "/results/a", "x")
+		<-s.events
+		if status == 503 && n >= 2 {
+			return
+		}
+		if status != 200 {
+			t.Fatalf("call %d has status %d", n+1, status)
+		}
+	}
+	t.Error("no call was refused")
+}
+
+func TestDelay(t *testing.T) {
+	s := newStage(t)
+	s.Set(proxy.Rule{Delay: proxy.Delay{Min: 20 * time.Millisecond, Max: 30 * time.Millisecond}})
+	began := time.Now()
+	if status, _ := s.put(t, "/results/a", "x"); status != 200 || time.Since(began) < 20*time.Millisecond {
+		t.Errorf("status %d after %v", status, time.Since(began))
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 // Scope tells records of the state store from all other objects.
@@ -51,6 +53,8 @@ type Rule struct {
 	// how probable it is that a matching call is struck; 0 is certain.
 	Nth    int
 	Chance float64
+	// Limit is how many matching calls per second pass before further ones are struck; 0 is none.
+	Limit int
 
 	Do Action
 	// After: see Refuse and Hang.
@@ -59,16 +63,26 @@ type Rule struct {
 	Status int
 	Code   string
 	// Delay passes before a call is forwarded.
-	Delay time.Duration
+	Delay Delay
 	// Then is called when the fault strikes: after the server has answered, where it
 	// is asked, and before the client is told. It holds the call while it runs.
 	Then func()
+}
+
+// Delay is a time that is chosen at random between Min and Max for each call.
+type Delay struct{ Min, Max time.Duration }
+
+// at returns the delay for a random number in [0, 1).
+func (d Delay) at(random float64) time.Duration {
+	return d.Min + time.Duration(random*float64(max(d.Max-d.Min, 0)))
 }
 
 // live is a rule that is set, with how many calls it has met.
 type live struct {
 	Rule
 	matched int
+	// limiter is nil without a Limit.
+	limiter *rate.Limiter
 }
 
 // strikes counts a call if it matches, and decides; chance is in [0, 1).
@@ -77,6 +91,9 @@ func (l *live) strikes(c *call, chance float64) bool {
 		return false
 	}
 	l.matched++
+	if l.limiter != nil && l.limiter.Allow() {
+		return false
+	}
 	return (l.Nth == 0 || l.matched == l.Nth) && (l.Chance == 0 || chance < l.Chance)
 }
 

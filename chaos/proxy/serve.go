@@ -29,10 +29,10 @@ type answer struct {
 // serve handles a call of a node.
 func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 	c := p.read(node, r)
-	rule := p.strike(c)
+	rule, delay := p.strike(c)
 	c.seen.Fault = string(rule.Do)
 	defer func() { p.opts.Record(c.event(p)) }()
-	p.idle(r.Context(), rule.Delay)
+	p.idle(r.Context(), delay)
 	var a answer
 	if unasked(rule) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {

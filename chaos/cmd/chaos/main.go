@@ -41,6 +41,7 @@ func run(args []string) (int, error) {
 	flags.Uint64Var(&o.Seed, "seed", 1, "seed of all decisions of the harness")
 	flags.IntVar(&o.Nodes, "nodes", 0, "how many nodes; 0 is as many as the scenario needs")
 	flags.StringVar(&o.Store, "store", "s3", "where state and results are: s3 (versitygw, or in memory without it), memory (S3 in the harness), mixed (state in a folder, results in S3) or dir")
+	flags.BoolVar(&o.NearStore, "near-store", false, "let a state store in S3 respond at once instead of after 30 to 100 ms")
 	flags.IntVar(&o.Transfers, "transfers", 24, "how many transfers are kept unfinished")
 	flags.Int64Var(&o.Size, "size", 16<<20, "bytes of the greatest content")
 	flags.Int64Var(&o.Rate, "rate", 2<<20, "bytes a second that an origin sends on one connection")
@@ -85,6 +86,11 @@ func mix(o chaos.MixOptions) (int, error) {
 	var err error
 	if o.Binary, err = nodes.Build(ctx, o.Folder); err != nil {
 		return 2, err
+	}
+	if o.Scenario.Upgrades() {
+		if o.OldBinary, err = nodes.BuildCommit(ctx, o.Folder, nodes.LastRelease); err != nil {
+			return 2, err
+		}
 	}
 	began := time.Now()
 	o.Logf = func(format string, args ...any) {

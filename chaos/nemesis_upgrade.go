@@ -1,0 +1,46 @@
+package chaos
+
+import (
+	"context"
+	mathrand "math/rand/v2"
+	"slices"
+
+	"godwit/chaos/nodes"
+)
+
+// faultUpgrade is the kind of the faults that replace the binary of a node.
+const faultUpgrade = "upgrade"
+
+var upgradeNemeses = []Nemesis{
+	{Kind: faultUpgrade, About: "restart one node after another with the new version, and then with the old one again", Needs: needOld, Weight: 90, Strike: strikeUpgrade},
+}
+
+// strikeUpgrade takes the next step of a rolling upgrade. When all nodes run the same version, it
+// starts to roll out the other one.
+func strikeUpgrade(m *mix, dice *mathrand.Rand) *strike {
+	if !slices.ContainsFunc(m.c.Nodes(), func(n *nodes.Node) bool { return n.Binary() != m.rollingOut }) {
+		if m.rollingOut == m.opts.Binary {
+			m.rollingOut = m.opts.OldBinary
+		} else {
+			m.rollingOut = m.opts.Binary
+		}
+	}
+	n := m.take(dice)
+	if n == nil {
+		return nil
+	}
+	if n.Binary() == m.rollingOut {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.held, n)
+		return nil
+	}
+	n.SetBinary(m.rollingOut)
+	detail := "to the new version"
+	if m.rollingOut == m.opts.OldBinary {
+		detail = "to the old version"
+	}
+	return &strike{nodes: []*nodes.Node{n}, detail: detail, graceful: true, begin: func(ctx context.Context) (undo, error) {
+		return func(ctx context.Context) error { return m.revive(ctx, n, false) }, m.terminate(ctx, n)
+	}}
+}

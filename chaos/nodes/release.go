@@ -1,0 +1,43 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// LastRelease is the commit of the release that nodes are upgraded from.
+const LastRelease = "d3c924c"
+
+// ErrNoHistory means that a commit is not available, as in a shallow clone or a source archive.
+var ErrNoHistory = errors.New("the git history is incomplete; run git fetch --unshallow in a clone")
+
+// BuildCommit compiles the godwit command of an earlier commit below a folder and returns the
+// binary's path.
+func BuildCommit(ctx context.Context, folder, commit string) (string, error) {
+	root, err := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel").Output()
+	if err == nil {
+		err = exec.CommandContext(ctx, "git", "cat-file", "-e", commit+"^{commit}").Run()
+	}
+	if err != nil {
+		return "", fmt.Errorf("find commit %s: %w", commit, ErrNoHistory)
+	}
+	source, archive, bin := filepath.Join(folder, commit), filepath.Join(folder, commit+".tar"), filepath.Join(folder, "godwit-"+commit)
+	if err := os.MkdirAll(source, 0o700); err != nil {
+		return "", fmt.Errorf("build commit %s: %w", commit, err)
+	}
+	for _, args := range [][]string{
+		{"git", "-C", strings.TrimSpace(string(root)), "archive", "-o", archive, commit},
+		{"tar", "-x", "-f", archive, "-C", source},
+		{"go", "build", "-C", source, "-buildvcs=false", "-o", bin, "./cmd/godwit"},
+	} {
+		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
+			return "", fmt.Errorf("build commit %s: %s: %w\n%s", commit, args[0], err, out)
+		}
+	}
+	return bin, errors.Join(os.Remove(archive), os.RemoveAll(source))
+}
