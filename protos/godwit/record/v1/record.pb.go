@@ -280,13 +280,23 @@ type Lease struct {
 	// Some of the transfers that run, so that whoever takes over begins with
 	// them.
 	Running []string `protobuf:"bytes,12,rep,name=running,proto3" json:"running,omitempty"`
-	// For how long the node goes on without a renewal; 10 s if it does not say.
+	// For versions that take shards without revoking the lease: how long the node works without a
+	// renewal, 10 s if unset. A lease with an expiry has a year here, so that they never do.
 	Timeout *durationpb.Duration `protobuf:"bytes,13,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// The node works only on shards that the record "owners" gives it. Older versions
 	// and commands on a data folder do not.
 	UsesOwners bool `protobuf:"varint,14,opt,name=uses_owners,json=usesOwners,proto3" json:"uses_owners,omitempty"`
 	// The last incarnations of this process that lost the lease; they have not crashed.
-	Fenced        []string `protobuf:"bytes,15,rep,name=fenced,proto3" json:"fenced,omitempty"`
+	Fenced []string `protobuf:"bytes,15,rep,name=fenced,proto3" json:"fenced,omitempty"`
+	// How long the lease must be without a renewal before another node may revoke it.
+	Expiry *durationpb.Duration `protobuf:"bytes,16,opt,name=expiry,proto3" json:"expiry,omitempty"`
+	// The node does not work, and renews the lease before it does.
+	Idle bool `protobuf:"varint,17,opt,name=idle,proto3" json:"idle,omitempty"`
+	// The node that has revoked the lease. It also sets released, which older versions understand.
+	RevokedBy string `protobuf:"bytes,18,opt,name=revoked_by,json=revokedBy,proto3" json:"revoked_by,omitempty"`
+	// A lease of this process was revoked because its port refused connections. If the process
+	// writes a lease again, the refusal was misleading, and later ones are ignored.
+	PortRefused   bool `protobuf:"varint,19,opt,name=port_refused,json=portRefused,proto3" json:"port_refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -424,6 +434,34 @@ func (x *Lease) GetFenced() []string {
 		return x.Fenced
 	}
 	return nil
+}
+
+func (x *Lease) GetExpiry() *durationpb.Duration {
+	if x != nil {
+		return x.Expiry
+	}
+	return nil
+}
+
+func (x *Lease) GetIdle() bool {
+	if x != nil {
+		return x.Idle
+	}
+	return false
+}
+
+func (x *Lease) GetRevokedBy() string {
+	if x != nil {
+		return x.RevokedBy
+	}
+	return ""
+}
+
+func (x *Lease) GetPortRefused() bool {
+	if x != nil {
+		return x.PortRefused
+	}
+	return false
 }
 
 // Owners is the record "owners": which node has which shard.
@@ -4894,7 +4932,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06shards\x18\x02 \x01(\rR\x06shards\x12;\n" +
 	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\x1c\n" +
-	"\trestoring\x18\x04 \x01(\bR\trestoring\"\xc2\x03\n" +
+	"\trestoring\x18\x04 \x01(\bR\trestoring\"\xcb\x04\n" +
 	"\x05Lease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
@@ -4914,7 +4952,12 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\atimeout\x18\r \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1f\n" +
 	"\vuses_owners\x18\x0e \x01(\bR\n" +
 	"usesOwners\x12\x16\n" +
-	"\x06fenced\x18\x0f \x03(\tR\x06fenced\"|\n" +
+	"\x06fenced\x18\x0f \x03(\tR\x06fenced\x121\n" +
+	"\x06expiry\x18\x10 \x01(\v2\x19.google.protobuf.DurationR\x06expiry\x12\x12\n" +
+	"\x04idle\x18\x11 \x01(\bR\x04idle\x12\x1d\n" +
+	"\n" +
+	"revoked_by\x18\x12 \x01(\tR\trevokedBy\x12!\n" +
+	"\fport_refused\x18\x13 \x01(\bR\vportRefused\"|\n" +
 	"\x06Owners\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
@@ -5462,111 +5505,112 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	1,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
 	44,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
 	45,  // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	1,   // 3: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
-	23,  // 4: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	44,  // 5: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
-	26,  // 6: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
-	27,  // 7: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
-	24,  // 8: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	44,  // 9: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	44,  // 10: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	44,  // 11: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
-	10,  // 12: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
-	9,   // 13: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	44,  // 14: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	44,  // 15: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
-	8,   // 16: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	44,  // 17: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	44,  // 18: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	44,  // 19: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
-	7,   // 20: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
-	6,   // 21: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	44,  // 22: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	44,  // 23: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
-	27,  // 24: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	40,  // 25: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
-	14,  // 26: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
-	15,  // 27: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	44,  // 28: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
-	11,  // 29: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
-	11,  // 30: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
-	11,  // 31: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	44,  // 32: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	44,  // 33: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	44,  // 34: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
-	22,  // 35: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
-	18,  // 36: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
-	20,  // 37: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
-	24,  // 38: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
-	17,  // 39: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
-	22,  // 40: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
-	22,  // 41: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
-	17,  // 42: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
-	14,  // 43: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
-	19,  // 44: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
-	22,  // 45: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
-	14,  // 46: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
-	21,  // 47: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	44,  // 48: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	44,  // 49: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
-	24,  // 50: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
-	25,  // 51: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
-	25,  // 52: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
-	27,  // 53: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
-	14,  // 54: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
-	22,  // 55: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	44,  // 56: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	44,  // 57: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	41,  // 58: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
-	15,  // 59: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	44,  // 60: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	44,  // 61: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	44,  // 62: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
-	27,  // 63: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
-	10,  // 64: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
-	16,  // 65: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	44,  // 66: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
-	22,  // 67: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
-	31,  // 68: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	44,  // 69: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	44,  // 70: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	44,  // 71: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
-	27,  // 72: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	44,  // 73: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	44,  // 74: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	44,  // 75: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	44,  // 76: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
-	27,  // 77: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	42,  // 78: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	43,  // 79: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	44,  // 80: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	44,  // 81: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
-	34,  // 82: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
-	35,  // 83: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	44,  // 84: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	44,  // 85: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	44,  // 86: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
-	10,  // 87: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
-	16,  // 88: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
-	28,  // 89: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
-	29,  // 90: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	44,  // 91: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	44,  // 92: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	44,  // 93: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	44,  // 94: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	44,  // 95: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	38,  // 96: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
-	27,  // 97: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	27,  // 98: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	39,  // 99: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	44,  // 100: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	44,  // 101: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	27,  // 102: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	103, // [103:103] is the sub-list for method output_type
-	103, // [103:103] is the sub-list for method input_type
-	103, // [103:103] is the sub-list for extension type_name
-	103, // [103:103] is the sub-list for extension extendee
-	0,   // [0:103] is the sub-list for field type_name
+	45,  // 3: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	1,   // 4: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
+	23,  // 5: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
+	44,  // 6: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	26,  // 7: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
+	27,  // 8: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
+	24,  // 9: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
+	44,  // 10: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	44,  // 11: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	44,  // 12: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	10,  // 13: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
+	9,   // 14: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
+	44,  // 15: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	44,  // 16: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	8,   // 17: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
+	44,  // 18: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	44,  // 19: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	44,  // 20: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	7,   // 21: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
+	6,   // 22: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
+	44,  // 23: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	44,  // 24: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	27,  // 25: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
+	40,  // 26: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	14,  // 27: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
+	15,  // 28: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
+	44,  // 29: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	11,  // 30: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
+	11,  // 31: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
+	11,  // 32: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
+	44,  // 33: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	44,  // 34: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	44,  // 35: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	22,  // 36: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
+	18,  // 37: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
+	20,  // 38: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
+	24,  // 39: godwit.record.v1.Secret.garbage:type_name -> godwit.record.v1.Upload
+	17,  // 40: godwit.record.v1.Secret.network:type_name -> godwit.record.v1.Network
+	22,  // 41: godwit.record.v1.Secret.object_headers:type_name -> godwit.record.v1.Header
+	22,  // 42: godwit.record.v1.Secret.source_headers:type_name -> godwit.record.v1.Header
+	17,  // 43: godwit.record.v1.Secret.source_network:type_name -> godwit.record.v1.Network
+	14,  // 44: godwit.record.v1.Outgoing.source_pin:type_name -> godwit.record.v1.Pin
+	19,  // 45: godwit.record.v1.Outgoing.form_parts:type_name -> godwit.record.v1.FormPart
+	22,  // 46: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
+	14,  // 47: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
+	21,  // 48: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
+	44,  // 49: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	44,  // 50: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	24,  // 51: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
+	25,  // 52: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
+	25,  // 53: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
+	27,  // 54: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
+	14,  // 55: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
+	22,  // 56: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
+	44,  // 57: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	44,  // 58: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	41,  // 59: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	15,  // 60: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
+	44,  // 61: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	44,  // 62: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	44,  // 63: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	27,  // 64: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
+	10,  // 65: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
+	16,  // 66: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
+	44,  // 67: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	22,  // 68: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
+	31,  // 69: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
+	44,  // 70: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	44,  // 71: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	44,  // 72: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	27,  // 73: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
+	44,  // 74: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	44,  // 75: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	44,  // 76: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	44,  // 77: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	27,  // 78: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
+	42,  // 79: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	43,  // 80: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	44,  // 81: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	44,  // 82: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	34,  // 83: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
+	35,  // 84: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
+	44,  // 85: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	44,  // 86: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	44,  // 87: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	10,  // 88: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
+	16,  // 89: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
+	28,  // 90: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
+	29,  // 91: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
+	44,  // 92: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	44,  // 93: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	44,  // 94: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	44,  // 95: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	44,  // 96: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	38,  // 97: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	27,  // 98: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
+	27,  // 99: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	39,  // 100: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	44,  // 101: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	44,  // 102: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	27,  // 103: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	104, // [104:104] is the sub-list for method output_type
+	104, // [104:104] is the sub-list for method input_type
+	104, // [104:104] is the sub-list for extension type_name
+	104, // [104:104] is the sub-list for extension extendee
+	0,   // [0:104] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
