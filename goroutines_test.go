@@ -16,6 +16,8 @@ var unsupervised = map[string]string{
 	"actors/scope/pool.go Schedule":             "it runs mailboxes, which recover, and work that its callers have guarded",
 	"storage/recordlog/queue.go submit":         "after a panic the index of all records may be wrong; only a restart rebuilds it",
 	"storage/recordlog/compact.go compactIfDue": "the same",
+	"storage/probe.go probeRecords":             "it checks the state store before any transfer runs",
+	"storage/probe_records.go cleanup":          "it checks the state store before any transfer runs",
 	"storage/probe_records.go race":             "it checks the state store before any transfer runs",
 	"storage/backend/sftp/stream.go start":      "its callers pass a function of panics.Func",
 	"node/warm/manager.go startIfDue":           "it only passes on the result of panics.Call",

@@ -16,6 +16,7 @@ import (
 	"godwit/node/api"
 	"godwit/node/callers"
 	"godwit/node/config"
+	"godwit/node/statestore"
 	"godwit/panics"
 	"godwit/storage"
 	"godwit/storage/recordlog"
@@ -161,7 +162,11 @@ func (n *Node) openRecords() (storage.RecordStore, error) {
 	if n.role.foreground && n.state.Dir != "" {
 		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)
 	}
-	return n.state.OpenRecords()
+	records, err := n.state.OpenRecords()
+	if err != nil || n.state.Dir != "" {
+		return records, err
+	}
+	return statestore.NewClient(records), nil
 }
 
 // clearSpool removes what a process that was killed had spooled in part. Whoever has

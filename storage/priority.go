@@ -29,3 +29,19 @@ func PriorityOf(ctx context.Context) Priority {
 	p, _ := ctx.Value(priorityKey{}).(Priority)
 	return p
 }
+
+type preconditionKey struct{}
+
+// WithPrecondition returns a context whose writes are sent only while check returns nil. A store
+// that delays or repeats a write calls [CheckPrecondition] before each attempt.
+func WithPrecondition(ctx context.Context, check func() error) context.Context {
+	return context.WithValue(ctx, preconditionKey{}, check)
+}
+
+// CheckPrecondition returns the error of the precondition of ctx, nil if there is none.
+func CheckPrecondition(ctx context.Context) error {
+	if check, ok := ctx.Value(preconditionKey{}).(func() error); ok {
+		return check()
+	}
+	return nil
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -34,6 +35,8 @@ type Check struct {
 	Outcome Outcome
 	// Detail describes for users what was observed.
 	Detail string
+	// Err is the error of the store if the outcome is ProbeUnknown.
+	Err error
 }
 
 // Report is what a probe found.
@@ -46,9 +49,8 @@ type Report struct {
 
 // Rounds and sizes of the two probes.
 const (
-	quickRounds, fullRounds = 1, 20
-	quickReads, fullReads   = 10, 200
-	racers                  = 32
+	fullRounds, fullReads = 20, 200
+	racers                = 32
 )
 
 // cleanupTimeout bounds the removal of what a probe left.
@@ -63,22 +65,21 @@ const (
 // Probe tests whether a store keeps the promises of [RecordStore] that
 // ownership rests on: many stores accept a condition and ignore it. It writes
 // under "<prefix>/probe-…" and removes what it wrote. It takes a few thousand
-// requests; [ProbeQuick] takes about a hundred.
+// requests; [ProbeQuick] takes about 170, in six round trips.
 func Probe(ctx context.Context, rs RecordStore, prefix string) Report {
 	return probeRecords(ctx, rs, prefix, fullRounds, fullReads)
 }
 
 // ProbeQuick is Probe with one round of each check, for start-up.
 func ProbeQuick(ctx context.Context, rs RecordStore, prefix string) Report {
-	return probeRecords(ctx, rs, prefix, quickRounds, quickReads)
+	return probeRecords(ctx, rs, prefix, 1, 1)
 }
 
 func probeRecords(ctx context.Context, rs RecordStore, prefix string, rounds, reads int) Report {
 	p := &probe{store: rs, folder: strings.Trim(prefix, "/") + "/probe-" + rand.Text()}
 	p.folder = strings.TrimPrefix(p.folder, "/")
 	defer p.cleanup(ctx)
-	var report Report
-	for _, check := range []struct {
+	checks := []struct {
 		name   string
 		rounds int
 		run    func(context.Context) finding
@@ -91,8 +92,16 @@ func probeRecords(ctx context.Context, rs RecordStore, prefix string, rounds, re
 		{"read after write", reads, p.readAfterWrite},
 		{"conditional delete", 1, p.staleDelete},
 		{"clock", 1, p.clock},
-	} {
-		report.add(check.name, repeat(ctx, check.rounds, check.run))
+	}
+	findings := make([]finding, len(checks))
+	var all sync.WaitGroup
+	for i, check := range checks {
+		all.Go(func() { findings[i] = repeat(ctx, check.rounds, check.run) })
+	}
+	all.Wait()
+	var report Report
+	for i, check := range checks {
+		report.add(check.name, findings[i])
 	}
 	return report.withSafe()
 }
@@ -101,22 +110,23 @@ func probeRecords(ctx context.Context, rs RecordStore, prefix string, rounds, re
 type finding struct {
 	outcome Outcome
 	detail  string
+	err     error
 }
 
 func passed(format string, args ...any) finding {
-	return finding{ProbePass, fmt.Sprintf(format, args...)}
+	return finding{outcome: ProbePass, detail: fmt.Sprintf(format, args...)}
 }
 
 func failed(format string, args ...any) finding {
-	return finding{ProbeFail, fmt.Sprintf(format, args...)}
+	return finding{outcome: ProbeFail, detail: fmt.Sprintf(format, args...)}
 }
 
 func warned(format string, args ...any) finding {
-	return finding{ProbeWarn, fmt.Sprintf(format, args...)}
+	return finding{outcome: ProbeWarn, detail: fmt.Sprintf(format, args...)}
 }
 
 // unknown returns the finding for a check whose request failed.
-func unknown(err error) finding { return finding{ProbeUnknown, err.Error()} }
+func unknown(err error) finding { return finding{ProbeUnknown, err.Error(), err} }
 
 // repeat runs a check until it does not pass or the rounds are over.
 func repeat(ctx context.Context, rounds int, run func(context.Context) finding) finding {
@@ -133,7 +143,7 @@ func repeat(ctx context.Context, rounds int, run func(context.Context) finding) 
 }
 
 func (r *Report) add(name string, f finding) {
-	r.Checks = append(r.Checks, Check{Name: name, Outcome: f.outcome, Detail: f.detail})
+	r.Checks = append(r.Checks, Check{Name: name, Outcome: f.outcome, Detail: f.detail, Err: f.err})
 }
 
 // withSafe sets Safe.

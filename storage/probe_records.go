@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -44,10 +45,16 @@ func (p *probe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, 
 func (p *probe) cleanup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	for _, key := range p.keys {
-		if rec, err := p.store.Get(ctx, key); err == nil {
-			_ = p.store.Delete(ctx, key, rec.Version)
+	for keys := range slices.Chunk(p.keys, racers) {
+		var all sync.WaitGroup
+		for _, key := range keys {
+			all.Go(func() {
+				if rec, err := p.store.Get(ctx, key); err == nil {
+					_ = p.store.Delete(ctx, key, rec.Version)
+				}
+			})
 		}
+		all.Wait()
 	}
 }
 

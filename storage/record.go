@@ -39,8 +39,8 @@ func KeysOf(listed []Listed, err error) ([]string, error) {
 // is promised across keys.
 //
 // Every method returns a *[Error] when it fails. A write that fails with
-// [ErrUnknown] may have happened: use [Settle]. Implementations never retry a
-// write by themselves.
+// [ErrUnknown] may have happened: use [Settle]. Implementations never repeat
+// such a write by themselves.
 type RecordStore interface {
 	// Create writes the body if the key has none. ErrExists when it has one,
 	// ErrConflict when the store could not tell who won.

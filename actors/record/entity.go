@@ -31,7 +31,7 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	case storage.KindOf(err) == storage.ErrCorrupt:
 		return nil, Quarantined(at.ID, err)
 	case err != nil:
-		return nil, StoreError(err)
+		return nil, readError(r.Key, err)
 	}
 	if r.Body, err = r.open(rec); err != nil {
 		return nil, Quarantined(at.ID, err)

@@ -31,8 +31,12 @@ func (w *Store) ReadPages(ctx context.Context, completion string, names []string
 	for _, name := range names {
 		rec, err := retryTransient(ctx, w.Random, func() (storage.Record, *errcode.Error) {
 			rec, err := w.Records.Get(ctx, memberFolder(completion)+name)
-			if err != nil {
+			switch storage.KindOf(err) {
+			case storage.ErrNotFound, storage.ErrCorrupt:
 				return rec, StoreError(err)
+			}
+			if err != nil {
+				return rec, readError(memberFolder(completion)+name, err)
 			}
 			return rec, nil
 		})

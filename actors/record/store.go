@@ -136,13 +136,24 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	case storage.KindOf(err) == storage.ErrCorrupt:
 		return nil, Quarantined(id, err)
 	case err != nil:
-		return nil, StoreError(err)
+		return nil, readError(TransferKey(id), err)
 	}
 	r, err := ParseTransfer(rec, w.Sealer)
 	if err != nil {
 		return nil, Quarantined(id, err)
 	}
 	return r, nil
+}
+
+// readError converts an error of the state store that says nothing about the record itself. Such
+// an error is temporary for the record, also if the store denies access or rejects the request:
+// an operator repairs that, and the transfer has not failed.
+func readError(key string, err error) *errcode.Error {
+	e := StoreError(err)
+	if storage.KindOf(err) != "" && storage.ValidKey(key) {
+		e.Code = errcode.StoreUnavailable
+	}
+	return e
 }
 
 // ReadWithRetry is Read, repeated while the store is not available.

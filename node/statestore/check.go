@@ -4,9 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
+	"math/rand/v2"
 	"strings"
+	"time"
 
+	"godwit/actors/record"
+	"godwit/actors/retry"
 	"godwit/storage"
+	"godwit/storage/s3/answers"
 	"godwit/transfer/errcode"
 )
 
@@ -26,7 +32,7 @@ func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 }
 
 // CheckReliable refuses a state store that is not readable, that does not keep the promises
-// ownership rests on (store.unsafe), or that cannot be asked (store.unavailable).
+// ownership rests on (store.unsafe), or whose requests fail (store.unavailable, store.denied).
 func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	if err := CheckReadable(ctx, records); err != nil {
 		return err // it would refuse every check of a probe
@@ -38,15 +44,46 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	if report.Safe {
 		return nil
 	}
-	code, faults := errcode.StoreUnavailable, []string(nil)
+	var broken []string
+	var failure *errcode.Error
 	for _, check := range report.Checks {
-		switch check.Outcome {
-		case storage.ProbeFail:
-			code = errcode.StoreUnsafe
-			faults = append(faults, check.Name+": "+check.Detail)
-		case storage.ProbeUnknown:
-			faults = append(faults, check.Name+": "+check.Detail)
+		switch {
+		case check.Outcome == storage.ProbeFail:
+			broken = append(broken, check.Name+": "+check.Detail)
+		case check.Outcome == storage.ProbeUnknown && (failure == nil || isTemporary(failure)):
+			failure = record.StoreError(check.Err)
 		}
 	}
-	return &errcode.Error{Code: code, Op: "probe", Subject: "state store", Message: strings.Join(faults, "; ")}
+	if len(broken) > 0 {
+		return &errcode.Error{Code: errcode.StoreUnsafe, Op: "probe", Subject: "state store", Message: strings.Join(broken, "; ")}
+	}
+	failure.Op, failure.Subject = "probe", "state store"
+	return failure
+}
+
+// awaitInterval is the average time between two attempts of Await.
+const awaitInterval = 2 * time.Second
+
+// Await repeats a step of the start of a node while the state store is unavailable. Other errors,
+// such as wrong credentials or a missing bucket, are returned at once.
+func Await(ctx context.Context, log *slog.Logger, step func() error) error {
+	for {
+		err := step()
+		if !isTemporary(err) {
+			return err
+		}
+		log.WarnContext(ctx, "waiting for the state store", slog.Any("error", err))
+		if err := retry.Sleep(ctx, awaitInterval/2+rand.N(awaitInterval)); err != nil {
+			return err
+		}
+	}
+}
+
+// isTemporary reports whether an error of the state store may end without a change of settings.
+func isTemporary(err error) bool {
+	var response *answers.ResponseError
+	if errors.As(err, &response) && response.Code == answers.CodeNoBucket || storage.KindOf(err) == storage.ErrGone {
+		return false
+	}
+	return errors.Is(err, &errcode.Error{Code: errcode.StoreUnavailable})
 }

@@ -21,7 +21,7 @@ func newCore(cfg Config) (*minio.Core, error) {
 	if err != nil {
 		return nil, err
 	}
-	var transport http.RoundTripper = newTransport(cfg)
+	var transport http.RoundTripper = byPriority{lease: newTransport(cfg), other: newTransport(cfg)}
 	if cfg.WrapTransport != nil {
 		transport = cfg.WrapTransport(transport)
 	}
@@ -43,6 +43,18 @@ func newCore(cfg Config) (*minio.Core, error) {
 		return nil, &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}
 	}
 	return core, nil
+}
+
+// byPriority keeps the requests for leases on connections of their own, which are not closed when
+// other requests are canceled or time out.
+type byPriority struct{ lease, other http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t byPriority) RoundTrip(r *http.Request) (*http.Response, error) {
+	if storage.PriorityOf(r.Context()) == storage.PriorityLease {
+		return t.lease.RoundTrip(r)
+	}
+	return t.other.RoundTrip(r)
 }
 
 // clockSkew requests the state of a bucket and returns the clock skew of the response.

@@ -16,10 +16,10 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/s3/answers"
+	"godwit/storage/s3/aws"
 )
 
-// Timeouts of one request for a record, answer included. They are well under
-// the time after which a node that cannot reach the store gives up its lease.
+// Timeouts of one request for a record, including the response.
 const (
 	readTimeout  = 8 * time.Second
 	writeTimeout = 8 * time.Second
@@ -201,6 +201,9 @@ func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err e
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchBucket:
 		// Without its bucket it is unknown whether a record exists.
+		e.Kind = storage.ErrUnavailable
+	case aws.CodeExpired, aws.CodeExpired + "Exception":
+		// Temporary credentials are renewed, by this process or by whoever provides them.
 		e.Kind = storage.ErrUnavailable
 	case "ExistingObjectIsDirectory":
 		// No record key is a folder: versitygw says so when a create meets a

@@ -170,7 +170,7 @@ func (d *Deliverer) readMembers(ctx context.Context, ids []string) ([]*record.Sn
 	group.SetLimit(parallelReads)
 	for i, id := range ids {
 		group.Go(panics.Func(ctx, func() error {
-			rec, err := d.Records.Read(ctx, id)
+			rec, err := d.Records.ReadWithRetry(ctx, id)
 			switch {
 			case err == nil:
 				members[i] = rec.Snapshot()

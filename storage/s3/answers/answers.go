@@ -129,6 +129,7 @@ const keyServicePrefix = "KMS."
 // Codes that callers look for.
 const (
 	CodeAccessDenied = "AccessDenied"
+	CodeNoBucket     = minio.NoSuchBucket
 	codeClockSkew    = "RequestTimeTooSkewed"
 	// CodeConditionConflict refuses an upload for good: its parts have to be sent
 	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).

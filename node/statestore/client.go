@@ -1,0 +1,110 @@
+package statestore
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"godwit/storage"
+)
+
+// Retries of one request. Callers that must succeed repeat it afterwards, with longer pauses.
+const (
+	maxAttempts  = 6
+	firstBackoff = 50 * time.Millisecond
+	maxBackoff   = time.Second
+	// maxLeaseBackoff is short, because a lease must be renewed within seconds.
+	maxLeaseBackoff = 100 * time.Millisecond
+)
+
+// Client is the connection of a node to a remote state store. It limits concurrent requests to
+// what the store accepts, sends them in the order of their [storage.Priority], and repeats those
+// that the store has refused for the moment. A write with an unknown outcome is never repeated:
+// the caller must use [storage.Settle].
+type Client struct {
+	store storage.RecordStore
+	slots limiter
+}
+
+var (
+	_ storage.RecordStore = (*Client)(nil)
+	_ storage.ClockSkewer = (*Client)(nil)
+)
+
+// NewClient returns a client of a store. All requests of a node should go through one client.
+func NewClient(store storage.RecordStore) *Client {
+	return &Client{store: store, slots: limiter{limit: maxConcurrency}}
+}
+
+// send sends a request until the store carries it out, refuses it permanently, or the attempts are
+// used up. The request keeps its slot between attempts, which slows the node down further while
+// the store throttles.
+func send[R any](ctx context.Context, c *Client, op, key string, request func() (R, error)) (result R, err error) {
+	priority, round, longest := storage.PriorityOf(ctx), 0, maxLeaseBackoff
+	if priority != storage.PriorityLease {
+		if round, err = c.slots.acquire(ctx, priority); err != nil {
+			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
+		}
+		defer c.slots.release()
+		longest = maxBackoff
+	}
+	for attempt := 1; ; attempt++ {
+		if err := storage.CheckPrecondition(ctx); err != nil {
+			return result, &storage.Error{Op: op, Name: key, Kind: storage.ErrUnavailable, Err: err}
+		}
+		result, err = request()
+		kind := storage.KindOf(err)
+		if priority != storage.PriorityLease && ctx.Err() == nil {
+			round = c.slots.observe(round, kind == storage.ErrUnavailable || kind == storage.ErrUnknown)
+		}
+		if kind != storage.ErrUnavailable || attempt == maxAttempts {
+			return result, err
+		}
+		select {
+		case <-time.After(rand.N(min(firstBackoff<<(attempt-1), longest))):
+		case <-ctx.Done():
+			return result, err
+		}
+	}
+}
+
+// Create implements [storage.RecordStore].
+func (c *Client) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
+	return send(ctx, c, "create", key, func() (storage.Version, error) { return c.store.Create(ctx, key, body) })
+}
+
+// CompareAndSwap implements [storage.RecordStore].
+func (c *Client) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
+	return send(ctx, c, "swap", key, func() (storage.Version, error) { return c.store.CompareAndSwap(ctx, key, body, old) })
+}
+
+// Get implements [storage.RecordStore].
+func (c *Client) Get(ctx context.Context, key string) (storage.Record, error) {
+	return send(ctx, c, "get", key, func() (storage.Record, error) { return c.store.Get(ctx, key) })
+}
+
+// List implements [storage.RecordStore].
+func (c *Client) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
+	return send(ctx, c, "list", prefix, func() ([]string, error) { return c.store.List(ctx, prefix, startAfter, limit) })
+}
+
+// ListVersions implements [storage.RecordStore].
+func (c *Client) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
+	return send(ctx, c, "list", prefix, func() ([]storage.Listed, error) { return c.store.ListVersions(ctx, prefix, startAfter, limit) })
+}
+
+// Delete implements [storage.RecordStore].
+func (c *Client) Delete(ctx context.Context, key string, old storage.Version) error {
+	_, err := send(ctx, c, "delete", key, func() (struct{}, error) { return struct{}{}, c.store.Delete(ctx, key, old) })
+	return err
+}
+
+// ClockSkew implements [storage.ClockSkewer]. It fails with ErrUnsupported if the store does not.
+func (c *Client) ClockSkew(ctx context.Context) (time.Duration, error) {
+	const op = "clock skew"
+	clock, ok := c.store.(storage.ClockSkewer)
+	if !ok {
+		return 0, &storage.Error{Op: op, Kind: storage.ErrUnsupported}
+	}
+	return send(ctx, c, op, "", func() (time.Duration, error) { return clock.ClockSkew(ctx) })
+}

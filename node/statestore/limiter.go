@@ -1,0 +1,101 @@
+package statestore
+
+import (
+	"container/list"
+	"context"
+	"sync"
+
+	"godwit/storage"
+)
+
+// maxConcurrency is the limit for concurrent requests while the store does not throttle.
+const maxConcurrency = 256
+
+// turns has for each priority how often a waiting request is passed over before it is served, so
+// that a long backlog slows down lower priorities without stopping them.
+var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
+
+// limiter limits the concurrent requests to a store. The limit is halved when the store throttles,
+// and grows by one for each round of requests that succeed, like the congestion window of TCP.
+type limiter struct {
+	mu     sync.Mutex
+	limit  float64
+	active int
+	// round counts reductions of the limit. Requests sent before a reduction cause no further one.
+	round  int
+	queues [len(turns)]queue
+}
+
+// queue has the waiting requests of one priority, as channels that receive the round.
+type queue struct {
+	waiting list.List
+	passed  int
+}
+
+// acquire waits for a slot, and returns the round to pass to release.
+func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, err error) {
+	granted, q := make(chan int, 1), &l.queues[p]
+	l.mu.Lock()
+	entry := q.waiting.PushBack(granted)
+	l.grant()
+	l.mu.Unlock()
+	select {
+	case round = <-granted:
+		return round, nil
+	case <-ctx.Done():
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q.waiting.Remove(entry)
+	if len(granted) > 0 {
+		l.active--
+		l.grant()
+	}
+	return 0, context.Cause(ctx)
+}
+
+// release frees a slot.
+func (l *limiter) release() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.active--
+	l.grant()
+}
+
+// observe adjusts the limit to the result of a request that was sent in a round, and returns the
+// current round.
+func (l *limiter) observe(round int, throttled bool) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case !throttled:
+		l.limit = min(l.limit+1/l.limit, maxConcurrency)
+	case round == l.round:
+		l.limit = max(min(l.limit, float64(l.active))/2, 1)
+		l.round++
+	}
+	return l.round
+}
+
+// grant gives free slots to waiting requests.
+func (l *limiter) grant() {
+	for l.active < int(l.limit) {
+		var next *queue
+		for p := range l.queues {
+			q := &l.queues[p]
+			if q.waiting.Len() == 0 {
+				continue
+			}
+			if next == nil || q.passed >= turns[p] {
+				next = q
+			}
+			q.passed++
+		}
+		if next == nil {
+			return
+		}
+		next.passed = 0
+		l.active++
+		next.waiting.Remove(next.waiting.Front()).(chan int) <- l.round
+	}
+}
