@@ -82,7 +82,7 @@ linters:
         linters: [errcheck, funlen, revive, unparam] # a test fails where it looks
       - source: '^\s*defer .*\.Close\(\)'
         linters: [errcheck] # what was written is synced, and closed where it is looked at
-      - path: ^actors/system\.go$
+      - path: ^actors/(system|lease/guard)\.go$
         linters: [forbidigo] # no actors: they are called from any goroutine
         text: actors
       - path-except: ^actors/((admission|job|lease|message|owner|record|registry|sets|shard)/)?[^/]+\.go$

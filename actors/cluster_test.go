@@ -123,7 +123,6 @@ func (c *testCluster) launch(name string) *actors.System {
 		cfg.Node, cfg.Peers, cfg.Incarnation = name, peers{c, name}, name+"/"+cfg.Incarnation
 		cfg.OnSelfChanged = func(self lease.Self) { c.became(name, self) }
 		cfg.HandoverGrace = 2 * time.Second
-		cfg.PortClosed = func(context.Context, string) bool { return false }
 	}
 	defer func() { c.config = old }()
 	return c.node()

@@ -2,7 +2,6 @@ package actors
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
@@ -79,9 +78,6 @@ type Config struct {
 	// it must not block.
 	Peers         Peers
 	OnSelfChanged func(lease.Self)
-	// PortClosed reports whether a reachable host refuses connections to host:port, which proves
-	// that a process has ended.
-	PortClosed func(ctx context.Context, addr string) bool
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
 	// HandoverGrace is how long a transfer that moves to another node may finish its running
@@ -92,8 +88,8 @@ type Config struct {
 	// CallTimeout is the timeout of one call to another node, 3 s by default.
 	RouteTimeout, CallTimeout time.Duration
 	// LeaseRenewal is how often the node's lease is written, 2 s by default; LeaseTimeout is how
-	// long that may fail before the node stops its transfers, 5 s by default. Other nodes take
-	// them over after one and a half times LeaseTimeout.
+	// long that may fail before the node suspends its transfers, 5 s by default. Other nodes may
+	// revoke the lease after one and a half times LeaseTimeout.
 	LeaseRenewal, LeaseTimeout time.Duration
 	// OnRecordChanged is called with the key of a changed record, see [System.ReportRecordChange],
 	// and with "" when the responsible nodes may have changed. It must not block.

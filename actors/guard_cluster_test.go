@@ -7,22 +7,20 @@ import (
 
 	"godwit/actors"
 	"godwit/internal/webhook"
-	"godwit/storage/storagetest"
 	"godwit/transfer/task"
 )
 
 // TestPausedAttempt has a node stand still between the record of an attempt and
-// the delivery, until it has written its lease anew. Its next incarnation makes the
+// the delivery, until its lease is revoked and written anew. Its next incarnation makes the
 // delivery meanwhile: what the earlier one had begun is not carried out any more.
 func TestPausedAttempt(t *testing.T) {
-	var away, paused atomic.Bool
+	var paused atomic.Bool
+	var revoke func()
 	rendering := func(cfg *actors.Config) {
 		render := cfg.TaskActions.Finished
 		cfg.TaskActions.Finished = func(id string, at time.Time, c *actors.Completion, members [][]byte) (webhook.Event, error) {
 			if paused.CompareAndSwap(false, true) {
-				away.Store(true)
-				pass(12 * time.Second)
-				away.Store(false)
+				revoke()
 				pass(time.Minute)
 			}
 			return render(id, at, c, members)
@@ -30,16 +28,8 @@ func TestPausedAttempt(t *testing.T) {
 	}
 	inCluster(t, 1, 0, func(c *testCluster) {
 		r := c.withReceiver()
-		hook, with := c.hook, c.config
-		c.hook = func(call storagetest.Call) storagetest.Fault {
-			if away.Load() && call.Name == ownLease {
-				return storagetest.Refused()
-			}
-			if hook == nil {
-				return storagetest.Fault{}
-			}
-			return hook(call)
-		}
+		with := c.config
+		revoke = c.revoke
 		c.config = func(cfg *actors.Config) {
 			with(cfg)
 			rendering(cfg)

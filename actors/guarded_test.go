@@ -98,7 +98,7 @@ func TestGuardedOutlets(t *testing.T) {
 			done++
 			return CommandResult{HasExit: true}
 		},
-	}.Guarded(unless(&away))
+	}.Guarded(unless(&away), func() func() { return func() {} })
 	try := func() (ran *errcode.Error, delivered error) {
 		_, err := guarded.Deliver(t.Context(), webhook.Delivery{ID: "task"})
 		return guarded.Run(t.Context(), "command", nil, "task", 1).Err, err
@@ -111,7 +111,7 @@ func TestGuardedOutlets(t *testing.T) {
 	if err == nil || record.AsError(err).Code.Class() != errcode.Transient || e == nil || e.Code.Class() != errcode.Transient || done != 2 {
 		t.Errorf("a node that was away: %d done, %v %v", done, err, e)
 	}
-	if none := (TaskActions{}).Guarded(unless(&away)); none.Deliver != nil || none.Run != nil {
+	if none := (TaskActions{}).Guarded(unless(&away), func() func() { return func() {} }); none.Deliver != nil || none.Run != nil {
 		t.Error("a node without outlets got some")
 	}
 }

@@ -12,18 +12,20 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/ownership"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
+	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
 )
 
 const ownLease = "nodes/n1"
 
-// TestLeaseNotRenewable makes the lease fail while transfers run: the node stops all of them,
-// writes nothing, and continues as a new incarnation when the lease can be written again.
+// TestLeaseNotRenewable makes the lease fail while transfers run: the node suspends all of them,
+// writes nothing, and resumes them without reading a record when the lease can be written again.
 func TestLeaseNotRenewable(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		var away, watched atomic.Bool
@@ -32,7 +34,10 @@ func TestLeaseNotRenewable(t *testing.T) {
 				return storagetest.Refused()
 			}
 			if watched.Load() && away.Load() && c.Op != storagetest.OpGet {
-				b.Errorf("%s %s after the node was fenced", c.Op, c.Name)
+				b.Errorf("%s %s while the lease was late", c.Op, c.Name)
+			}
+			if watched.Load() && (c.Op == storagetest.OpList || c.Name == actors.TransferKey("a") && c.Op == storagetest.OpGet) {
+				b.Errorf("%s %s after the lease was late", c.Op, c.Name)
 			}
 			return storagetest.Fault{}
 		}
@@ -49,18 +54,18 @@ func TestLeaseNotRenewable(t *testing.T) {
 		served := b.source.Served()
 		settle(time.Minute)
 		if now := b.source.Served(); now != served {
-			b.Errorf("%d bytes were read by a fenced node", now-served)
+			b.Errorf("%d bytes were read while the lease was late", now-served)
 		}
-		_, err := sys.Get(b.Context(), "a")
-		b.code(err, errcode.ShuttingDown)
+		b.want(sys, "a", transfer.PhaseRunning)
 		away.Store(false)
 		settle(10 * time.Second)
+		watched.Store(false)
 		for _, id := range []string{"a", "b", "c"} {
-			if snap := b.completed(sys, id); snap.Epoch != 2 {
-				b.Errorf("%s completed in epoch %d, want 2", id, snap.Epoch)
+			if snap := b.completed(sys, id); snap.Epoch != 1 {
+				b.Errorf("%s completed in epoch %d, want 1", id, snap.Epoch)
 			}
 		}
-		if got := b.meter.count("received"); got > 24*partSize+4*partSize {
+		if got := b.meter.count("received"); got != 24*partSize {
 			b.Errorf("received %d bytes for %d", got, 24*partSize)
 		}
 		if left := b.objects.Uploads(); len(left) > 0 {
@@ -69,31 +74,26 @@ func TestLeaseNotRenewable(t *testing.T) {
 	})
 }
 
-// TestLooksWhileReloading asks a node that reads its records again after it was
-// fenced: what it has not read yet is neither unknown nor left out.
+// TestLooksWhileReloading asks a node that reads its records again after its lease was
+// revoked: what it has not read yet is neither unknown nor left out.
 func TestLooksWhileReloading(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		var away, slow atomic.Bool
+		var slow atomic.Bool
 		b.hook = func(c storagetest.Call) storagetest.Fault {
-			switch {
-			case away.Load() && c.Name == ownLease:
-				return storagetest.Refused()
-			case slow.Load() && c.Op == storagetest.OpList:
+			if slow.Load() && c.Op == storagetest.OpList {
 				return storagetest.Fault{Delay: time.Second}
 			}
 			return storagetest.Fault{}
 		}
 		sys := b.node()
 		b.create(sys, b.spec("a"), false)
-		away.Store(true)
-		settle(12 * time.Second)
-		_, err := sys.List(b.Context(), actors.Query{Limit: 10})
-		b.code(err, errcode.ShuttingDown)
 		slow.Store(true)
-		away.Store(false)
-		for range 30 {
-			settle(time.Second)
+		b.revoke()
+		refused := false
+		for range 60 {
+			settle(time.Second / 2)
 			if _, err := sys.Get(b.Context(), "a"); err != nil {
+				refused = true
 				b.code(err, errcode.ShuttingDown)
 				_, _, err = sys.Create(b.Context(), b.spec("b"), false)
 				b.code(err, errcode.ShuttingDown)
@@ -103,6 +103,9 @@ func TestLooksWhileReloading(t *testing.T) {
 			} else if len(page.Transfers) != 1 {
 				b.Fatalf("%d transfers are listed, want 1", len(page.Transfers))
 			}
+		}
+		if !refused {
+			b.Error("the node did not read its records again")
 		}
 		settle(time.Minute)
 		b.get(sys, "a")
@@ -138,8 +141,8 @@ func TestLeaseWriteLost(t *testing.T) {
 	}
 }
 
-// TestLeaseRegainedOnce has the store hold back the lease for so long that the node is fenced.
-// When it answers again the node goes on for good: what it then learns of has just been written.
+// TestLeaseRegainedOnce has the store hold back the lease for so long that another node revokes it.
+// When the store responds again, the node starts one new incarnation.
 func TestLeaseRegainedOnce(t *testing.T) {
 	inBubble(t, 60, func(b *bubble) {
 		var away atomic.Bool
@@ -156,6 +159,7 @@ func TestLeaseRegainedOnce(t *testing.T) {
 		settle(10 * time.Second)
 		away.Store(true)
 		settle(20 * time.Second)
+		b.revoke()
 		away.Store(false)
 		close(answers)
 		settle(10 * time.Second)
@@ -260,6 +264,22 @@ func (b *bubble) lease() *recordpb.Lease {
 		b.Fatal(err)
 	}
 	return &l
+}
+
+// revoke revokes the lease of n1, as another node would.
+func (b *bubble) revoke() {
+	b.Helper()
+	rec, err := b.records.Get(b.Context(), ownLease)
+	if err != nil {
+		b.Fatal(err)
+	}
+	body, err := proto.Marshal(ownership.Revoked(b.lease(), ownership.Nobody, "n9", false))
+	if err == nil {
+		_, err = b.records.CompareAndSwap(b.Context(), ownLease, body, rec.Version)
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
 }
 
 // TestStopReleases ends a node in the middle of its work: records and lease are

@@ -80,6 +80,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Records: s.records, Stores: cfg.stores(), Resolver: cfg.Resolver,
 			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
+			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
 			Died: func(ctx context.Context, node, incarnation string) bool {
 				ctx, cancel := context.WithTimeout(ctx, cfg.CallTimeout)
 				defer cancel()

@@ -182,13 +182,6 @@ func TestProgressClearsSuspicion(t *testing.T) {
 // TestOrderlyEndsAreNoDeaths: neither a graceful stop nor a lost lease makes a suspect.
 func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
-		var outage atomic.Bool
-		b.hook = func(c storagetest.Call) storagetest.Fault {
-			if outage.Load() && strings.HasPrefix(c.Name, "nodes/") {
-				return storagetest.Refused()
-			}
-			return storagetest.Fault{}
-		}
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return silent }
 		sys := b.node()
 		b.create(sys, b.spec("a"), true)
@@ -205,10 +198,8 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 		}
 		epoch := b.get(sys, "a").Epoch
 		for range 4 {
-			outage.Store(true)
-			settle(6 * time.Second)
-			outage.Store(false)
-			settle(2 * time.Second)
+			b.revoke()
+			settle(3 * time.Second)
 		}
 		if s, claims := b.suspicion("a"), b.get(sys, "a").Epoch-epoch; s.Deaths > 1 || claims != 4 {
 			b.Errorf("after %d lost leases: %+v", claims, s)

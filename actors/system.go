@@ -11,7 +11,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	cmap "github.com/orcaman/concurrent-map"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/actors/admission"
 	"godwit/actors/crash"
@@ -127,16 +126,18 @@ func newSystem(cfg Config) *System {
 		Lease: &recordpb.Lease{
 			Node: cfg.Node, Incarnation: cfg.Incarnation, Version: cfg.Version,
 			ApiAddr: cfg.APIAddr, RemoteAddr: cfg.RemoteAddr, GossipAddr: cfg.GossipAddr,
-			Timeout: durationpb.New(cfg.LeaseTimeout), UsesOwners: cfg.Peers != nil,
+			UsesOwners: cfg.Peers != nil,
 		},
 		Renewal: cfg.LeaseRenewal, Timeout: cfg.LeaseTimeout,
 		Records: cfg.Records, Write: unguarded.WriteOnce, Guard: guard, Logger: cfg.Logger,
 		// The table of owners is read then, too: one wake-up of an idle node for both.
 		OnChanged: cfg.OnSelfChanged, OnRenewed: func() { s.owners.Refresh() }, OnFailed: func(err error) { s.fail(record.AsError(err)) },
 	}
+	ownership.SetTimeout(s.lease.Lease, cfg.LeaseTimeout)
+	s.nodes = &ownership.Nodes{Self: cfg.Node, Records: cfg.Records, Prefix: lease.Prefix, Own: guard, Logger: cfg.Logger}
 	cfg.Records = guard.Records(cfg.Records)
 	cfg.guard = leaseGuard{guard}
-	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check)
+	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.hub = watch.New(s.watching(cfg))
 	s.setRequests = requests.New(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
 	s.spool = &spool.Store{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
@@ -144,7 +145,6 @@ func newSystem(cfg Config) *System {
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
 	s.lists = lists.New(s.listsConfig())
 	s.sharing = share.New(share.Config{Lead: s.askLeader, Read: s.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
-	s.nodes = &ownership.Nodes{Records: cfg.Records, Prefix: lease.Prefix, PortClosed: cfg.PortClosed}
 	return s
 }
 

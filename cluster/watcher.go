@@ -31,7 +31,7 @@ type dialFunc func(ctx context.Context, addr string) (net.Conn, error)
 
 // watcher holds a connection to each member and says what became of it. While it
 // stands nothing is sent: the far end closing it is news, and a port that then
-// refuses connections is proof.
+// refuses connections suggests that the process has ended.
 type watcher struct {
 	dial dialFunc
 	// sameInstance asks whether the process that is reached at an instance's gossip
@@ -149,8 +149,8 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 			refusals++
 			sleep(ctx, secondLook)
 			continue
-		case !met && w.sameInstance(l):
-			// It lives, and either its address is wrong or it does not listen yet.
+		case !met:
+			// The port was never open for this node: the address may be wrong, or a firewall rejects.
 			w.setState(l.key(), unreachable)
 		default:
 			w.setState(l.key(), refused)

@@ -195,22 +195,25 @@ func TestWitnessSuspectsASilentHostBeforeItDials(t *testing.T) {
 	})
 }
 
-// TestWitnessDoubtsAnAddressThatNeverAnswered: while gossip answers, the address
-// may be wrong.
+// TestWitnessDoubtsAnAddressThatNeverAnswered: the address may be wrong, or a firewall
+// rejects connections.
 func TestWitnessDoubtsAnAddressThatNeverAnswered(t *testing.T) {
 	watchingOne(t, &far{err: errRefused, same: true}, func(t *testing.T, f *far, sees func(connState)) {
 		time.Sleep(time.Hour)
 		sees(unreachable)
 		f.identify(false)
 		time.Sleep(maxPause)
-		sees(refused)
+		sees(unreachable)
 	})
 }
 
 // TestWitnessAsksWhoIsThere: after a refusal, a port that is open again may be
 // another instance's.
 func TestWitnessAsksWhoIsThere(t *testing.T) {
-	watchingOne(t, &far{err: errRefused}, func(t *testing.T, f *far, sees func(connState)) {
+	watchingOne(t, new(far), func(t *testing.T, f *far, sees func(connState)) {
+		sees(connected)
+		f.answer(errRefused)
+		f.breakAll()
 		time.Sleep(time.Minute)
 		sees(refused)
 		f.answer(nil)
@@ -250,7 +253,7 @@ func TestWitnessWatchesWhoCounts(t *testing.T) {
 		renewed.meta.Incarnation, mute.meta.RemoteAddr = "n1.2", ""
 		w.watch(ctx, []instance{old, mute})
 		time.Sleep(time.Second)
-		if seen := w.states(); len(seen) != 1 || seen[old.key()] != refused {
+		if seen := w.states(); len(seen) != 1 || seen[old.key()] != unreachable {
 			t.Errorf("it sees %v", seen)
 		}
 		f.answer(nil)

@@ -29,10 +29,6 @@ const (
 	// established is how much older than us a member must be for the cluster to
 	// have gone on without us.
 	established = 10 * time.Second
-	// refusedTwice is the pause before a port is tried again that refused.
-	refusedTwice = 50 * time.Millisecond
-	// dialTimeout bounds one look at a port.
-	dialTimeout = time.Second
 	// wireVersion tells versions apart that cannot work together. It rises with the
 	// format of records, and by one for requests that the version before cannot
 	// answer.
@@ -329,29 +325,6 @@ func (m *member) failed() <-chan error {
 		return nil
 	}
 	return m.gossip.Failed()
-}
-
-// refuses tells whether a port refuses connections, twice: the proof that no
-// process listens there any more. No answer proves nothing.
-func refuses(ctx context.Context, addr string) bool {
-	for try := range 2 {
-		if try > 0 {
-			select {
-			case <-time.After(refusedTwice):
-			case <-ctx.Done():
-				return false
-			}
-		}
-		dialer := net.Dialer{Timeout: dialTimeout}
-		conn, err := dialer.DialContext(ctx, "tcp", addr)
-		if err == nil {
-			conn.Close()
-		}
-		if !errors.Is(err, syscall.ECONNREFUSED) {
-			return false
-		}
-	}
-	return true
 }
 
 // apiURL is where others find the API.

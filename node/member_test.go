@@ -215,13 +215,3 @@ func TestMarkersAreTakenAway(t *testing.T) {
 		}
 	}
 }
-
-func TestRefusesTellsAnEndFromSilence(t *testing.T) {
-	n := startNode(t, config.Config{})
-	if refuses(context.Background(), n.Addr()) {
-		t.Error("a port that listens refuses")
-	}
-	if !refuses(context.Background(), "127.0.0.1:1") {
-		t.Error("a port without a listener does not refuse")
-	}
-}

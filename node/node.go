@@ -302,15 +302,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, statestore.OpenError(err)
 	}
 	n.records = records
-	if n.role.foreground {
-		err = statestore.CheckReadable(ctx, records)
-	} else {
-		err = statestore.CheckReliable(ctx, records)
-	}
-	if err != nil {
-		return nil, err
-	}
-	clusterID, err := record.CheckCluster(ctx, records)
+	clusterID, err := n.checkRecords(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -333,24 +325,61 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	if n.member == nil {
 		n.metrics.Members(cluster.StateAlive, 1)
-		return actors.Start(ctx, cfg)
+		return n.startActors(ctx, cfg)
 	}
 	cfg.HandoverGrace = handoverGrace
-	cfg.Peers, cfg.OnSelfChanged, cfg.PortClosed, cfg.RemoteAddr = n.member, n.member.became, refuses, n.member.remoteAddr
+	cfg.Peers, cfg.OnSelfChanged, cfg.RemoteAddr = n.member, n.member.became, n.member.remoteAddr
 	return n.startMember(ctx, cfg, clusterID)
+}
+
+// checkRecords checks the state store and returns the id of its cluster.
+func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
+	check := statestore.CheckReliable
+	if n.role.foreground {
+		check = statestore.CheckReadable
+	}
+	err = n.awaitStore(ctx, func() error {
+		if err = check(ctx, n.records); err == nil {
+			clusterID, err = record.CheckCluster(ctx, n.records)
+		}
+		return err
+	})
+	return clusterID, err
+}
+
+// awaitStore runs a step of the start. A service repeats the step while the state store is
+// unavailable; a command fails.
+func (n *Node) awaitStore(ctx context.Context, step func() error) error {
+	if n.role.foreground {
+		return step()
+	}
+	return statestore.Await(ctx, n.cfg.Logger, step)
+}
+
+// startActors starts the system.
+func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *actors.System, err error) {
+	err = n.awaitStore(ctx, func() error {
+		system, err = actors.Start(ctx, cfg)
+		return err
+	})
+	return system, err
 }
 
 // startMember joins the cluster and then starts the system.
 func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID string) (*actors.System, error) {
-	epoch, err := lease.NextEpoch(ctx, cfg.Records, cfg.Node)
+	var epoch uint64
+	err := n.awaitStore(ctx, func() (err error) {
+		if epoch, err = lease.NextEpoch(ctx, cfg.Records, cfg.Node); err != nil {
+			return record.StoreError(err)
+		}
+		return nil
+	})
 	if err == nil {
 		err = n.member.join(ctx, clusterID, lease.Self{Incarnation: cfg.Incarnation, Epoch: epoch})
-	} else {
-		err = record.StoreError(err)
 	}
 	var system *actors.System
 	if err == nil {
-		system, err = actors.Start(ctx, cfg)
+		system, err = n.startActors(ctx, cfg)
 	}
 	if err != nil {
 		return nil, errors.Join(err, n.member.close(ctx))

@@ -48,6 +48,8 @@ type Run struct {
 	limiterTurn chan struct{}
 	// path is the network path, nil for no limit.
 	path Path
+	// permit returns when the node may move bytes; nil if it always may.
+	permit func(context.Context) error
 }
 
 // Path is a network path that several runs share.
@@ -175,6 +177,10 @@ func (r *Run) step(n int, wanted bool) int {
 // Through sets the network path. It must be called before anything is moved.
 func (r *Run) Through(p Path) { r.path = p }
 
+// Require makes each chunk wait until permit returns. After an error the run waits for its end.
+// Require must be called before anything is moved.
+func (r *Run) Require(permit func(context.Context) error) { r.permit = permit }
+
 // RemoveInFlight subtracts n bytes from those in flight.
 func (r *Run) RemoveInFlight(n int64) {
 	if left := r.flight.Add(-n); left < 0 {
@@ -247,9 +253,18 @@ func (r *Run) checkShare() {
 	}
 }
 
-// wait waits until the limit allows n bytes. Wanted bytes, for which a reader waits, overtake the
-// others. hurry, if not nil, makes them wanted. It fails only when the run ends.
+// wait waits until the limits and the permit allow n bytes. Wanted bytes, for which a reader waits,
+// overtake the others. hurry, if not nil, makes them wanted. It fails only when the run ends.
 func (r *Run) wait(n int, wanted bool, hurry <-chan struct{}) error {
+	err := r.awaitLimits(n, wanted, hurry)
+	if err == nil && r.permit != nil && r.permit(r.ctx) != nil {
+		<-r.ctx.Done()
+		return r.ctx.Err()
+	}
+	return err
+}
+
+func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 	if r.path != nil {
 		r.onPath.Add(1)
 		err := r.path.Wait(r.ctx, n)

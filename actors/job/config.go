@@ -42,6 +42,9 @@ type Config struct {
 	Random func() float64
 	// HasOtherOwner reports whether a transfer still belongs to another owner.
 	HasOtherOwner func(ctx context.Context, rec *record.Transfer) bool
+	// AwaitLease returns when the node holds its lease, and fails if this incarnation has ended; it
+	// may be nil.
+	AwaitLease func(ctx context.Context) error
 	// Died reports whether an incarnation that has ended may have died. With OnDemand, only the
 	// incarnation Crashed has.
 	Died    func(ctx context.Context, node, incarnation string) bool

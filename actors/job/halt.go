@@ -16,6 +16,7 @@ func (t *job) endRun() *fetch.Run {
 	old.Stop()
 	t.state.OnWire += old.TakeOnWire()
 	t.run = fetch.NewRun(t.Scope)
+	t.run.Require(t.cfg.AwaitLease)
 	t.run.Share(t.connections, nil)
 	return old
 }

@@ -162,6 +162,7 @@ func (t *job) Receive(ctx actor.Context) {
 // Load implements owner.Logic.
 func (t *job) Load(ctx actor.Context) {
 	t.run = fetch.NewRun(t.Scope)
+	t.run.Require(t.cfg.AwaitLease)
 	t.spans = tracing.Spans{Tracer: t.cfg.Tracer, Node: t.cfg.Self.Node}
 	if t.First != nil {
 		t.Hold(*t.First)

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"time"
@@ -15,8 +16,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// holder renews the lease of this node. If the lease has expired, because the store or the process
-// was not available, it stops the work and writes a lease for a new incarnation, which starts the
+// holder renews the lease of this node, or reads it while it is idle. If another node has revoked
+// the lease, the holder stops the work and writes a lease for a new incarnation, which starts the
 // work again.
 type holder struct {
 	cfg Config
@@ -37,8 +38,10 @@ type holder struct {
 	leaseWaiters, releaseWaiters []*actor.PID
 	// releasing: the next write releases the lease.
 	releasing bool
-	// running are the ids of some running jobs.
-	running []string
+	// running is the last report of the worker.
+	running Running
+	// late: it was logged that the lease is late.
+	late bool
 	// uncleanStart: the previous incarnation did not release its lease.
 	uncleanStart bool
 	// full: it was logged that there is no space for the lease.
@@ -67,13 +70,21 @@ type (
 	Regained struct{ Incarnation string }
 	// ReportRunning asks for the running jobs. The answer is Running.
 	ReportRunning struct{}
-	// Running has the ids of some running jobs, for the next lease.
-	Running struct{ IDs []string }
+	// Running has the ids of some running jobs, for the next lease. Busy: some job runs, verifies
+	// or publishes.
+	Running struct {
+		IDs  []string
+		Busy bool
+	}
 )
 
 type (
-	// tick checks whether the lease must be renewed or has expired.
+	// tick checks whether the lease must be renewed or read.
 	tick struct{}
+	// woken asks for the renewal of an idle lease.
+	woken struct{}
+	// polled has the version of an idle lease in the store, "" if the lease is missing.
+	polled struct{ expected, found storage.Version }
 	// written is the result of one attempt to write the lease.
 	written struct {
 		renewal *renewal
@@ -89,7 +100,8 @@ type (
 type Config struct {
 	// Lease is the first lease: name, incarnation and addresses of this node.
 	Lease *recordpb.Lease
-	// Renewal is the interval of renewals. The node is fenced after Timeout without one.
+	// Renewal is the interval of renewals. Work is suspended after Timeout without one. An idle
+	// lease is read once per Timeout.
 	Renewal, Timeout time.Duration
 	// Records is the store of leases, and Write writes a record without retries. The guard applies
 	// to neither.
@@ -118,6 +130,7 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *actor.Started:
 		h.onStarted(ctx)
 	case *actor.Stopping, *actor.Restarting:
+		h.cfg.Guard.fence()
 		h.scope.Stop()
 	case *tick:
 		h.onTick(ctx)
@@ -131,36 +144,49 @@ func (h *holder) Receive(ctx actor.Context) {
 	case *SetRole:
 		h.onSetRole(ctx, msg)
 	case *Running:
-		h.running = msg.IDs
+		h.running = *msg
+	case *woken:
+		h.onWoken(ctx)
+	case *polled:
+		if msg.expected == h.version && msg.found != h.version {
+			h.cfg.Guard.Wake() // the renewal finds out who has written the lease
+		}
 	case *RestartWork:
 		if !h.fenced && !h.releasing {
 			h.fence(ctx)
 			h.renew(ctx)
+			h.schedule(ctx)
 		}
 	}
 }
 
 func (h *holder) onStarted(ctx actor.Context) {
-	h.scope = scope.New(context.Background())
+	h.scope = scope.New(storage.WithPriority(context.Background(), storage.PriorityLease))
 	h.renewed = instantNow()
-	h.cfg.Guard.allow(h.renewed, h.next.GetIncarnation())
+	self, root := ctx.Self(), ctx.ActorSystem().Root
+	h.cfg.Guard.start(h.next.GetIncarnation(), func() { root.Send(self, &woken{}) })
 	h.renew(ctx)
 	h.schedule(ctx)
 }
 
-// schedule sets the timer for the next renewal. A late or failed one is checked twice as often,
-// and when the lease expires.
+// idleRenewals is the number of renewal intervals without an action after which a lease is idle.
+const idleRenewals = 5
+
+// resting reports whether the lease is idle and no write is needed.
+func (h *holder) resting() bool { return h.renewal == nil && h.lease.GetIdle() && h.next.GetIdle() }
+
+// schedule sets the timer for the next renewal, or the next read of an idle lease. A renewal in
+// progress is checked twice as often.
 func (h *holder) schedule(ctx actor.Context) {
 	if h.timer != nil {
 		h.timer.Stop()
 	}
-	since := elapsed(instantNow(), h.renewed)
-	after := h.cfg.Renewal - since
-	if h.renewal != nil || h.fenced {
+	after := h.cfg.Renewal - elapsed(instantNow(), h.renewed)
+	switch {
+	case h.resting():
+		after = h.cfg.Timeout
+	case h.renewal != nil || h.fenced:
 		after = h.cfg.Renewal / 2
-		if !h.fenced {
-			after = min(after, h.cfg.Timeout-since)
-		}
 	}
 	h.timer = scope.SendLater(ctx, max(after, 0), &tick{})
 }
@@ -169,14 +195,41 @@ func (h *holder) onTick(ctx actor.Context) {
 	if h.scope.Err() != nil {
 		return // the lease was released, or another process has it
 	}
-	since := elapsed(instantNow(), h.renewed)
-	if !h.fenced && since >= h.cfg.Timeout {
-		h.cfg.Logger.Warn("node was away or could not renew its lease", slog.Duration("since_renewal", since))
-		h.fence(ctx)
+	if !h.late && !h.fenced && h.cfg.Guard.late() {
+		h.late = true
+		h.cfg.Logger.Warn("lease is late: transfers are suspended until the state store accepts a renewal")
 	}
-	if since >= h.cfg.Renewal || h.fenced || h.releasing {
+	switch {
+	case h.resting():
+		h.poll(ctx)
+	case elapsed(instantNow(), h.renewed) >= h.cfg.Renewal || h.fenced || h.releasing || h.lease.GetIdle():
 		h.renew(ctx)
 	}
+	h.schedule(ctx)
+}
+
+// poll reads an idle lease. A node that doubts this one changes the lease, and revokes it unless a
+// renewal follows.
+func (h *holder) poll(ctx actor.Context) {
+	node, expected := h.next.GetNode(), h.version
+	h.scope.Go(ctx, func(c context.Context) any {
+		c, cancel := context.WithTimeout(c, h.cfg.Timeout)
+		defer cancel()
+		_, found, err := Read(c, h.cfg.Records, node)
+		if err != nil && storage.KindOf(err) != storage.ErrGone {
+			found = expected
+		}
+		return &polled{expected, found}
+	})
+}
+
+// onWoken renews an idle lease, because an action waits for that.
+func (h *holder) onWoken(ctx actor.Context) {
+	if h.scope.Err() != nil || !h.next.GetIdle() {
+		return
+	}
+	h.endRenewal()
+	h.renew(ctx)
 	h.schedule(ctx)
 }
 
@@ -215,14 +268,12 @@ type renewal struct {
 // renew writes the lease, or starts another attempt if the last one takes long.
 func (h *holder) renew(ctx actor.Context) {
 	now := instantNow()
-	if r := h.renewal; r != nil && h.fenced && r.version != "" && elapsed(now, r.began) >= h.cfg.Timeout/2 {
-		h.endRenewal() // when this one is written, the lease is about to expire again
-	}
 	switch r := h.renewal; {
 	case r == nil:
 		ctx.Request(h.worker, &ReportRunning{})
 		h.next.Renewals++
-		h.next.Released, h.next.Running = h.releasing, h.running
+		h.next.Released, h.next.Running = h.releasing, h.running.IDs
+		h.next.Idle = !h.releasing && !h.running.Busy && h.cfg.Guard.rest(idleRenewals*h.cfg.Renewal)
 		h.renewal = &renewal{scope: scope.New(h.scope), lease: proto.CloneOf(h.next), last: h.lease, version: h.version, began: now}
 	case r.version == "" || elapsed(now, r.tried) < retryRenewal:
 		return // the first lease replaces that of the last incarnation: one attempt at a time
@@ -255,6 +306,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	if msg.renewal.open--; msg.err == nil || msg.renewal.open == 0 {
 		h.endRenewal()
 	}
+	var revoked *revokedError
 	switch {
 	case msg.err == nil:
 		h.full = false
@@ -262,13 +314,13 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.version, h.renewed = msg.version, msg.renewal.began
 		h.onRenewed(ctx, msg)
 		h.schedule(ctx)
+	case errors.As(msg.err, &revoked):
+		h.onRevoked(ctx, revoked)
 	case storage.KindOf(msg.err) == storage.ErrGone:
-		h.cfg.Guard.fence()
 		ctx.Send(h.worker, &Lost{})
 		h.cfg.OnFailed(msg.err)
 		h.endRenewals(ctx)
 	case storage.IsLost(msg.err) && h.version != "":
-		h.cfg.Guard.fence()
 		ctx.Send(h.worker, &Lost{})
 		h.cfg.OnFailed(&errcode.Error{
 			Code: errcode.NotOwner, Op: "renew lease", Subject: h.next.GetNode(), Err: msg.err,
@@ -281,6 +333,17 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	default:
 		h.cfg.Logger.Warn("lease not renewed", slog.Any("error", msg.err))
 	}
+}
+
+// onRevoked ends the incarnation whose lease another node has revoked, and starts the next one.
+func (h *holder) onRevoked(ctx actor.Context, e *revokedError) {
+	h.cfg.Logger.Warn("node was unreachable or could not renew its lease, which is now revoked",
+		slog.String("revoked_by", e.lease.GetRevokedBy()), slog.Bool("port_refused", e.lease.GetPortRefused()))
+	h.lease, h.version = e.lease, e.version
+	h.next.PortRefused = e.lease.GetPortRefused()
+	h.fence(ctx)
+	h.renew(ctx)
+	h.schedule(ctx)
 }
 
 // onRenewed handles a successful renewal: it starts the new incarnation of a fenced node, or
@@ -300,6 +363,13 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.renew(ctx)
 		return
 	}
+	if !lease.GetIdle() && lease.GetIncarnation() == h.next.GetIncarnation() {
+		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
+	}
+	if h.late && !h.cfg.Guard.late() {
+		h.late = false
+		h.cfg.Logger.Info("lease renewed: transfers resume")
+	}
 	if h.fenced && lease.GetIncarnation() == h.next.GetIncarnation() {
 		h.fenced = false
 		h.uncleanStart = true
@@ -307,9 +377,6 @@ func (h *holder) onRenewed(ctx actor.Context, msg *written) {
 		h.reportSelf(lease)
 	} else if first {
 		h.reportSelf(lease)
-	}
-	if !h.fenced {
-		h.cfg.Guard.allow(h.renewed, lease.GetIncarnation())
 	}
 	h.cfg.OnRenewed()
 	h.answerWaiting(ctx)
@@ -321,6 +388,7 @@ func (h *holder) endRenewals(ctx actor.Context) {
 		ctx.Send(pid, &Done{})
 	}
 	h.releaseWaiters = nil
+	h.cfg.Guard.fence()
 	h.scope.Stop()
 }
 
@@ -341,6 +409,7 @@ func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 		now.Draining, now.Cordoned = msg.Role.Draining, msg.Role.Cordoned
 		h.reportSelf(now)
 	}
+	h.cfg.Guard.Wake() // renewals repeat the write if it fails
 	h.renew(ctx)
 	ctx.Respond(&Done{})
 }
@@ -366,4 +435,5 @@ func (h *holder) onRelease(ctx actor.Context) {
 	h.releasing = true
 	h.releaseWaiters = append(h.releaseWaiters, ctx.Sender())
 	h.renew(ctx)
+	h.schedule(ctx)
 }

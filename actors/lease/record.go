@@ -16,8 +16,18 @@ const Prefix = "nodes/"
 
 func key(node string) string { return Prefix + node }
 
+// revokedError reports that another node has revoked the lease.
+type revokedError struct {
+	lease   *recordpb.Lease
+	version storage.Version
+}
+
+func (e *revokedError) Error() string {
+	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
+}
+
 // write replaces last, the lease with the given version. Without a version it replaces the lease
-// of the previous incarnation; crashed reports whether that one was not released.
+// of the previous process; crashed reports whether that one was not released.
 func (cfg *Config) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
 	key := key(lease.Node)
 	if version == "" {
@@ -37,15 +47,31 @@ func (cfg *Config) write(ctx context.Context, lease, last *recordpb.Lease, versi
 	if readErr != nil {
 		return "", false, readErr
 	}
-	var there recordpb.Lease
-	ours := proto.Unmarshal(rec.Body, &there) == nil &&
-		(there.GetIncarnation() == lease.GetIncarnation() || last != nil && there.GetIncarnation() == last.GetIncarnation())
-	if !ours {
+	there := &recordpb.Lease{}
+	if proto.Unmarshal(rec.Body, there) != nil {
 		return "", false, err
 	}
-	// The response to an earlier write was lost.
-	next, err = cfg.Write(ctx, key, rec.Version, body)
+	same := there.GetIncarnation() == lease.GetIncarnation()
+	switch {
+	case same && there.GetRevokedBy() != "":
+		return "", false, &revokedError{there, rec.Version}
+	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
+		return "", false, err // another process has written it
+	case there.GetRenewals() > lease.GetRenewals():
+		// This attempt is stale. Were it idle, it would replace a lease under which the node works.
+		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
+	}
+	// The response to an earlier write was lost, or another node has woken the lease. That may
+	// happen again, so a mismatch does not prove that another process has written it.
+	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
+		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
+	}
 	return next, crashed, err
+}
+
+// releasedByOwner reports whether the node of a lease has released it itself.
+func releasedByOwner(lease *recordpb.Lease) bool {
+	return lease.GetReleased() && lease.GetRevokedBy() == ""
 }
 
 // inherit copies the role and the next epoch from the lease of the previous incarnation.
@@ -63,7 +89,7 @@ func (cfg *Config) inherit(ctx context.Context, lease *recordpb.Lease) (v storag
 		lease.Draining, lease.Cordoned = before.GetDraining(), before.GetCordoned()
 	}
 	lease.Epoch = before.GetEpoch() + 1
-	return rec.Version, !before.GetReleased(), nil
+	return rec.Version, !releasedByOwner(&before), nil
 }
 
 // NextEpoch returns the epoch of the next incarnation of a node, unless another process starts
@@ -96,7 +122,7 @@ func Read(ctx context.Context, store storage.RecordStore, node string) (*recordp
 // was released nor that its process outlived it. It returns false if the lease cannot be read.
 func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
 	lease, _, err := Read(ctx, store, node)
-	released := lease.GetIncarnation() == incarnation && lease.GetReleased()
+	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
 	return err == nil && !released && !slices.Contains(lease.GetFenced(), incarnation)
 }
 

@@ -6,7 +6,7 @@ import (
 	"godwit/storage"
 )
 
-// Records returns a store that refuses writes while the guard does.
+// Records returns a store whose writes wait for the guard.
 func (g *Guard) Records(store storage.RecordStore) storage.RecordStore {
 	return guardedRecords{store, g}
 }
@@ -16,25 +16,36 @@ type guardedRecords struct {
 	guard *Guard
 }
 
-func (s guardedRecords) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
-	if err := s.guard.Check(ctx, "create", key); err != nil {
-		return "", err
+// write runs a write when the guard permits it. A store that delays the write asks the guard again.
+func (s guardedRecords) write(ctx context.Context, op, key string, do func(context.Context) error) error {
+	defer s.guard.Busy()()
+	if err := s.guard.Check(ctx, op, key); err != nil {
+		return err
 	}
-	return s.RecordStore.Create(ctx, key, body)
+	return do(storage.WithPrecondition(ctx, func() error {
+		_, err := s.guard.try(ctx)
+		return err
+	}))
 }
 
-func (s guardedRecords) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (storage.Version, error) {
-	if err := s.guard.Check(ctx, "update", key); err != nil {
-		return "", err
-	}
-	return s.RecordStore.CompareAndSwap(ctx, key, body, old)
+func (s guardedRecords) Create(ctx context.Context, key string, body []byte) (v storage.Version, err error) {
+	err = s.write(ctx, "create", key, func(ctx context.Context) error {
+		v, err = s.RecordStore.Create(ctx, key, body)
+		return err
+	})
+	return v, err
+}
+
+func (s guardedRecords) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (v storage.Version, err error) {
+	err = s.write(ctx, "update", key, func(ctx context.Context) error {
+		v, err = s.RecordStore.CompareAndSwap(ctx, key, body, old)
+		return err
+	})
+	return v, err
 }
 
 func (s guardedRecords) Delete(ctx context.Context, key string, old storage.Version) error {
-	if err := s.guard.Check(ctx, "delete", key); err != nil {
-		return err
-	}
-	return s.RecordStore.Delete(ctx, key, old)
+	return s.write(ctx, "delete", key, func(ctx context.Context) error { return s.RecordStore.Delete(ctx, key, old) })
 }
 
 // Objects returns a store that refuses to begin, publish and remove objects while the guard does.

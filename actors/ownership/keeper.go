@@ -13,9 +13,12 @@ import (
 )
 
 const (
-	// readInterval is the longest time between two reads of the table if there is no sign of a
-	// change, not even a renewal of the node's lease.
-	readInterval = 3 * time.Second
+	// The table is read at each renewal of the node's lease and at each hint. In case a hint is
+	// lost, it is also read once per readInterval for alertTime after a change of the topology or
+	// the table, and once per idleReadInterval otherwise.
+	readInterval     = 3 * time.Second
+	alertTime        = 10 * time.Second
+	idleReadInterval = time.Minute
 	// maxStartWait is how long a new node waits for shards from others.
 	maxStartWait = 2 * time.Second
 	// leaseCheckInterval is the interval for reading the leases of owners that may have ended.
@@ -61,6 +64,8 @@ type Keeper struct {
 	// began is when Run started; complete: Orders.Complete was sent.
 	began    time.Time
 	complete bool
+	// unsettled is when there was last something to do.
+	unsettled time.Time
 	// conflicts counts write conflicts.
 	conflicts int
 	// settled: nothing is left to do for the current table and topology.
@@ -120,6 +125,7 @@ func (k *Keeper) update(change func(*updates)) {
 
 // Run acquires and releases shards until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
+	ctx = storage.WithPriority(ctx, storage.PriorityLease)
 	k.began = time.Now()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -151,9 +157,12 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 		}
 	}
 	if k.settled && k.complete && k.version == before {
-		return readInterval
+		if time.Since(k.unsettled) < alertTime || k.expectsShards() {
+			return readInterval
+		}
+		return idleReadInterval
 	}
-	k.settled = false
+	k.settled, k.unsettled = false, time.Now()
 	view, doubts := k.view(ctx, topology)
 	k.applyTable(view)
 	plan, wanted := k.shards.Plan(k.table, view)
@@ -200,7 +209,7 @@ func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Dura
 	k.updates.tableChanged = true
 	k.updates.mu.Unlock()
 	switch storage.KindOf(err) {
-	case storage.ErrMismatch, storage.ErrExists, storage.ErrConflict:
+	case storage.ErrMismatch, storage.ErrExists, storage.ErrConflict, storage.ErrUnknown:
 		if k.conflicts++; k.conflicts%maxConflicts != 0 {
 			return 0
 		}
@@ -234,23 +243,15 @@ func (k *Keeper) readTable(ctx context.Context) error {
 	return nil
 }
 
+// writeTable writes a plan. If the outcome is unknown, the next read of the table shows it.
 func (k *Keeper) writeTable(ctx context.Context, plan Table) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
 	body, record, err := encode(plan, k.record)
 	if err != nil {
 		return err
 	}
-	var version storage.Version
-	if k.version == "" {
-		version, err = k.cfg.Records.Create(ctx, Key, body)
-	} else {
-		version, err = k.cfg.Records.CompareAndSwap(ctx, Key, body, k.version)
-	}
+	version, err := write(ctx, k.cfg.Records, Key, body, k.version)
 	if err != nil {
-		if version, err = storage.Settle(ctx, k.cfg.Records, Key, body, k.version, err); err != nil {
-			return err
-		}
+		return err
 	}
 	k.table, k.record, k.version = plan, record, version
 	k.cfg.Changed(plan)

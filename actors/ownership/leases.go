@@ -3,15 +3,41 @@ package ownership
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 )
 
-// defaultLeaseTimeout is the timeout of leases that have none.
-const defaultLeaseTimeout = 10 * time.Second
+const (
+	// defaultLeaseTimeout is the timeout of leases that have none.
+	defaultLeaseTimeout = 10 * time.Second
+	// neverExpires is the timeout shown to older versions. They take the shards of an expired lease
+	// without revoking it, so its node could renew it and resume work on these shards.
+	neverExpires = 365 * 24 * time.Hour
+)
+
+// SetTimeout sets the times in the lease of a node that suspends its work after timeout without a
+// renewal.
+func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
+	lease.Timeout, lease.Expiry = durationpb.New(neverExpires), durationpb.New(timeout*3/2)
+}
+
+// Expiry returns how long a lease must be without a renewal before it may be revoked. By then its
+// node has suspended its work.
+func Expiry(lease *recordpb.Lease) time.Duration {
+	switch {
+	case lease.GetExpiry() != nil:
+		return lease.GetExpiry().AsDuration()
+	case lease.GetTimeout() != nil:
+		return lease.GetTimeout().AsDuration() * 3 / 2
+	}
+	return defaultLeaseTimeout * 3 / 2
+}
 
 // Leases has the observed leases of other nodes. Clocks of nodes are never compared: only the time
-// counts for which a lease has not changed while this node observed it.
+// counts for which this node has observed a lease without a renewal.
 type Leases map[string]*ObservedLease
 
 // ObservedLease is the lease of a node as last read.
@@ -19,46 +45,91 @@ type ObservedLease struct {
 	// Lease is nil if there is none or it is invalid.
 	Lease   *recordpb.Lease
 	Version storage.Version
-	// PortClosed: the port in the lease is closed.
-	PortClosed bool
-	// unchangedSince is when this version was first read, readAt when the last read started.
-	unchangedSince, readAt time.Time
+	// unchangedSince is when this renewal was first read; the last read lasted from readAt to
+	// readEnd.
+	unchangedSince, readAt, readEnd time.Time
 }
 
-// Observe adds a lease that was read between two times.
+// Observe adds a lease that was read between two times. After a gap in the observation the time
+// without a renewal counts from zero.
 func (l Leases) Observe(node string, now ObservedLease, began, ended time.Time) {
-	now.unchangedSince, now.readAt = ended, began
-	if last := l[node]; last != nil && last.Version == now.Version {
+	now.unchangedSince, now.readAt, now.readEnd = ended, began, ended
+	if last := l[node]; last != nil && last.sameRenewal(&now) && began.Sub(last.readEnd) < Expiry(now.Lease)/2 {
 		now.unchangedSince = last.unchangedSince
 	}
 	l[node] = &now
 }
 
-// Forget removes the lease of a node.
-func (l Leases) Forget(node string) { delete(l, node) }
+// sameRenewal reports whether the node of the lease has not written it between two reads. Other
+// nodes may have.
+func (o *ObservedLease) sameRenewal(other *ObservedLease) bool {
+	if o.Lease == nil || other.Lease == nil {
+		return o.Version == other.Version
+	}
+	return o.Lease.GetIncarnation() == other.Lease.GetIncarnation() && o.Lease.GetRenewals() == other.Lease.GetRenewals()
+}
 
-// Ended reports whether an incarnation has certainly ended, if it was known at a given time: there
-// is a newer one, its lease is released, its port is closed, or its lease has expired.
-func (l Leases) Ended(o Owner, known time.Time) bool {
+// Evidence is what a node knows about a doubted owner besides its lease.
+type Evidence struct {
+	// Known is a time at which the owner was known to exist.
+	Known time.Time
+	// Refused: the port of the owner has accepted connections, and now refuses them.
+	Refused bool
+	// Late is when the observer's own lease was last late. Earlier time does not count, because
+	// the store may have been unavailable for the owner too.
+	Late time.Time
+}
+
+// Verdict is the next step for a doubted owner.
+type Verdict int
+
+const (
+	// Wait means that the owner may be alive.
+	Wait Verdict = iota
+	// Wake means that the lease is idle and must be replaced with [Woken], which a living owner
+	// notices and answers with a renewal.
+	Wake
+	// Revoke means that the owner has ended if its lease can be replaced with [Revoked].
+	Revoke
+	// Ended means that the lease is released or revoked, or that of a newer incarnation.
+	Ended
+)
+
+// Judge returns the verdict on an incarnation. Writes of its lease must be conditional on the
+// observed version.
+func (l Leases) Judge(o Owner, e Evidence) Verdict {
 	seen := l[o.Node]
 	switch {
 	case seen == nil:
-		return false
+		return Wait
 	case seen.Lease != nil && seen.Lease.GetIncarnation() != o.Incarnation:
-		// A lease that was read before may be that of an earlier incarnation.
-		return !seen.readAt.Before(known)
-	case seen.Lease.GetReleased(), seen.PortClosed:
-		return true
+		if seen.readAt.Before(e.Known) { // it may be the lease of an earlier incarnation
+			return Wait
+		}
+		return Ended
+	case seen.Lease.GetReleased():
+		return Ended
+	case e.Refused && !seen.Lease.GetPortRefused():
+		return Revoke
+	case seen.Lease.GetIdle():
+		return Wake
+	case min(seen.readAt.Sub(seen.unchangedSince), seen.readAt.Sub(e.Late)) >= Expiry(seen.Lease):
+		return Revoke
 	}
-	return seen.readAt.Sub(seen.unchangedSince) >= Expiry(seen.Lease)
+	return Wait
 }
 
-// Expiry returns how long a lease must be unchanged to be expired. By then its node has stopped by
-// itself.
-func Expiry(lease *recordpb.Lease) time.Duration {
-	timeout := defaultLeaseTimeout
-	if lease.GetTimeout() != nil {
-		timeout = lease.GetTimeout().AsDuration()
-	}
-	return timeout * 3 / 2
+// Woken returns a copy of an idle lease that expires like any other.
+func Woken(lease *recordpb.Lease) *recordpb.Lease {
+	woken := proto.CloneOf(lease)
+	woken.Idle = false
+	return woken
+}
+
+// Revoked returns the lease of an owner, which may be nil, as revoked by a node.
+func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.Lease {
+	revoked := &recordpb.Lease{Node: o.Node, Incarnation: o.Incarnation}
+	proto.Merge(revoked, lease)
+	revoked.Released, revoked.RevokedBy, revoked.PortRefused = true, by, refused || lease.GetPortRefused()
+	return revoked
 }

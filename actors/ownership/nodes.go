@@ -3,6 +3,7 @@ package ownership
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -13,17 +14,20 @@ import (
 	"godwit/storage"
 )
 
-// leaseReadTimeout is the timeout for reading a lease and checking a port.
-const leaseReadTimeout = 3 * time.Second
+// recentRead is how long a lease that was read need not be read again.
+const recentRead = time.Second
 
-// Nodes reads the leases of other nodes. It is safe for concurrent use.
+// Nodes reads and revokes the leases of other nodes. It is safe for concurrent use.
 type Nodes struct {
+	// Self is the name of this node.
+	Self string
 	// Records is the store of leases, Prefix the prefix of their keys.
 	Records storage.RecordStore
 	Prefix  string
-	// PortClosed reports whether a reachable host refuses connections to host:port; nil if that
-	// cannot be checked.
-	PortClosed func(ctx context.Context, addr string) bool
+	// Own is the lease of this node; nil if it has none.
+	Own OwnLease
+	// Logger may be nil.
+	Logger *slog.Logger
 
 	mu     sync.Mutex
 	leases Leases
@@ -31,36 +35,104 @@ type Nodes struct {
 	ended map[Owner]bool
 }
 
+// OwnLease is the lease of the observing node.
+type OwnLease interface {
+	// Wake ends or postpones the idle state of the lease.
+	Wake()
+	// LastLate returns when the lease was last late, the zero time if never.
+	LastLate() time.Time
+}
+
 // maxEnded is the limit for ended.
 const maxEnded = 1000
 
-// Refresh reads the lease of a node. With port, it also checks the port in the lease.
-func (n *Nodes) Refresh(ctx context.Context, node string, port bool) error {
-	ctx, cancel := context.WithTimeout(ctx, leaseReadTimeout)
+// Resolve reports whether an incarnation has certainly ended. It reads its lease, and wakes or
+// revokes that if it is time to. After an error of the store the incarnation counts as alive.
+func (n *Nodes) Resolve(ctx context.Context, o Owner, e Evidence) bool {
+	if verdict, seen := n.judge(o, e); verdict == Ended && time.Since(seen.readEnd) < recentRead {
+		return true
+	}
+	if n.Own != nil {
+		n.Own.Wake() // only its own renewals show a node whether the store accepts writes
+	}
+	ctx = storage.WithPriority(ctx, storage.PriorityLease)
+	n.read(ctx, o.Node)
+	switch verdict, seen := n.judge(o, e); verdict {
+	case Wake:
+		n.replace(ctx, o.Node, Woken(seen.Lease), seen.Version)
+	case Revoke:
+		if n.replace(ctx, o.Node, Revoked(seen.Lease, o, n.Self, e.Refused), seen.Version) && n.Logger != nil {
+			n.Logger.WarnContext(ctx, "lease revoked", slog.String("node", o.Node), slog.Bool("port_refused", e.Refused))
+		}
+	}
+	verdict, _ := n.judge(o, e)
+	return verdict == Ended
+}
+
+// judge returns the verdict on an incarnation with the lease on which it rests.
+func (n *Nodes) judge(o Owner, e Evidence) (Verdict, *ObservedLease) {
+	if n.Own != nil {
+		e.Late = n.Own.LastLate()
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.leases.Judge(o, e), n.leases[o.Node]
+}
+
+// read observes the lease of a node. An error ends the observation, so that no lease expires while
+// the store is unavailable.
+func (n *Nodes) read(ctx context.Context, node string) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := time.Now()
-	now, err := ReadLease(ctx, n.Records, n.Prefix+node)
-	if err != nil {
-		// While the store is not available, no lease can be considered expired.
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		delete(n.leases, node)
-		return err
+	now, err := readLease(ctx, n.Records, n.Prefix+node)
+	if err == nil {
+		n.observe(node, now, began)
+		return
 	}
-	if addr := now.Lease.GetRemoteAddr(); port && addr != "" && n.PortClosed != nil {
-		now.PortClosed = n.PortClosed(ctx, addr)
-	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.leases, node)
+}
+
+func (n *Nodes) observe(node string, now ObservedLease, began time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.leases == nil {
 		n.leases = Leases{}
 	}
 	n.leases.Observe(node, now, began, time.Now())
-	return nil
 }
 
-// ReadLease reads the lease with a key.
-func ReadLease(ctx context.Context, store storage.RecordStore, key string) (ObservedLease, error) {
+// replace writes the lease of another node if that still has the old version. If the write fails
+// or its outcome is unknown, replace reads the lease again and returns false.
+func (n *Nodes) replace(ctx context.Context, node string, lease *recordpb.Lease, old storage.Version) bool {
+	began := time.Now()
+	body, err := proto.Marshal(lease)
+	var version storage.Version
+	if err == nil {
+		version, err = write(ctx, n.Records, n.Prefix+node, body, old)
+	}
+	if err != nil {
+		n.read(ctx, node)
+		return false
+	}
+	n.observe(node, ObservedLease{Lease: lease, Version: version}, began)
+	return true
+}
+
+// write replaces the old version of a record, or creates the record if old is empty.
+func write(ctx context.Context, store storage.RecordStore, key string, body []byte, old storage.Version) (storage.Version, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if old == "" {
+		return store.Create(ctx, key, body)
+	}
+	return store.CompareAndSwap(ctx, key, body, old)
+}
+
+// readLease reads the lease with a key.
+func readLease(ctx context.Context, store storage.RecordStore, key string) (ObservedLease, error) {
 	rec, err := store.Get(ctx, key)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
@@ -75,16 +147,8 @@ func ReadLease(ctx context.Context, store storage.RecordStore, key string) (Obse
 	return ObservedLease{Lease: lease, Version: rec.Version}, nil
 }
 
-// Ended reports whether an incarnation that was known at a given time has certainly ended,
-// according to the last Refresh.
-func (n *Nodes) Ended(o Owner, known time.Time) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.leases.Ended(o, known)
-}
-
 // UsesOwners reports whether an incarnation works only on shards that it has in the table,
-// according to the last Refresh.
+// according to its lease as last read.
 func (n *Nodes) UsesOwners(o Owner) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -98,24 +162,25 @@ func (n *Nodes) Member(o Owner) *placement.Member {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	seen := n.leases[o.Node]
-	if seen == nil || seen.Lease.GetIncarnation() != o.Incarnation || seen.Lease.GetReleased() || seen.PortClosed {
+	if seen == nil || seen.Lease.GetIncarnation() != o.Incarnation || seen.Lease.GetReleased() {
 		return nil
 	}
 	return &placement.Member{Name: o.Node, Incarnation: o.Incarnation, RemoteAddr: seen.Lease.GetRemoteAddr(), State: placement.Alive}
 }
 
-// CheckEnded reports whether an incarnation has certainly ended. It reads the lease if necessary,
-// at most once per second.
+// CheckEnded is Resolve for frequent calls: it reads a lease at most once per second.
 func (n *Nodes) CheckEnded(ctx context.Context, o Owner) bool {
-	known := time.Now()
+	e := Evidence{Known: time.Now()}
 	n.mu.Lock()
-	seen, ended := n.leases[o.Node], n.ended[o]
+	ended := n.ended[o]
 	n.mu.Unlock()
-	isRecent := seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && known.Sub(seen.readAt) < time.Second
-	if ended || isRecent && n.Ended(o, known) {
+	verdict, seen := n.judge(o, e)
+	switch {
+	case ended:
 		return true
-	}
-	if isRecent || n.Refresh(ctx, o.Node, true) != nil || !n.Ended(o, known) {
+	case seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && e.Known.Sub(seen.readAt) < recentRead:
+		return verdict == Ended
+	case !n.Resolve(ctx, o, e):
 		return false
 	}
 	n.mu.Lock()

@@ -29,12 +29,27 @@ type View struct {
 	Proposed []string
 	// Ended reports whether an incarnation has certainly ended.
 	Ended func(Owner) bool
+	// Heirs are the living owners by name. The first node that finds an owner ended assigns its
+	// shards to them, so that the survivors need not write the table one after the other.
+	Heirs map[string]Owner
 	// Reachable reports whether an owner can be asked to release a shard. Two nodes that cannot
 	// reach each other leave each other's shards alone.
 	Reachable func(Owner) bool
 	// Yields reports whether this node must release a shard without a request, and not acquire it
 	// again.
 	Yields func(shard int) bool
+}
+
+// heirs returns the owners in a table that are alive. Other members may not have written their
+// lease yet, and would be taken for ended.
+func heirs(t Table, alive func(Owner) bool) map[string]Owner {
+	found := map[string]Owner{}
+	for _, row := range t {
+		if o := row.Owner; o != Nobody && found[o.Node] != o && alive(o) {
+			found[o.Node] = o
+		}
+	}
+	return found
 }
 
 // shardState is the state of a shard on this node.
@@ -132,6 +147,8 @@ func (h *HeldShards) planRow(row *Row, n int, v *View) {
 	case row.Owner == Nobody || v.Ended(row.Owner):
 		if wanted || row.Next == h.self && !yields {
 			*row = Row{Owner: h.self}
+		} else if heir, ok := v.Heirs[v.Proposed[n]]; ok && heir != h.self && row.Owner != Nobody && row.Next == Nobody {
+			*row = Row{Owner: heir}
 		}
 	case row.Next == h.self:
 		if !wanted {

@@ -8,7 +8,7 @@ import (
 	"godwit/panics"
 )
 
-// view returns the current input for Plan. It reads the leases of owners that are not alive
+// view returns the current input for Plan. It examines the leases of owners that are not alive
 // according to gossip. If there are any (doubts), the view must be renewed soon, even without
 // changes.
 func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *View, doubts bool) {
@@ -28,18 +28,16 @@ func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *View, doub
 			if _, known := ended[o]; known {
 				continue
 			}
-			m := t.Member(o.Node)
-			ended[o] = m != nil && m.Gone && m.Incarnation == o.Incarnation
-			if !ended[o] && (!serves(t, o) || m.State == placement.Suspect) {
+			if ended[o] = false; !isAlive(t, o) {
 				doubted = append(doubted, o)
 			}
 		}
 	}
-	k.readLeases(ctx, t, doubted)
-	for _, o := range doubted {
-		ended[o] = k.cfg.Nodes.Ended(o, k.read)
+	for i, hasEnded := range k.resolve(ctx, t, doubted) {
+		ended[doubted[i]] = hasEnded
 	}
 	v.Ended = func(o Owner) bool { return ended[o] }
+	v.Heirs = heirs(k.table, func(o Owner) bool { return isAlive(t, o) })
 	return v, len(doubted) > 0
 }
 
@@ -49,25 +47,32 @@ func serves(t *placement.Topology, o Owner) bool {
 	return m != nil && m.Incarnation == o.Incarnation && m.Serves()
 }
 
-// readLeases reads the leases of owners, and checks the ports of those that gossip does not know.
-func (k *Keeper) readLeases(ctx context.Context, t *placement.Topology, doubted []Owner) {
+// isAlive reports whether gossip has no doubt about an incarnation.
+func isAlive(t *placement.Topology, o Owner) bool {
+	return serves(t, o) && t.Member(o.Node).State != placement.Suspect
+}
+
+// resolve reports for each doubted owner whether it has ended.
+func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, doubted []Owner) []bool {
+	ended := make([]bool, len(doubted))
 	var all sync.WaitGroup
-	for _, o := range doubted {
-		all.Go(panics.Guard(ctx, func() {
-			_ = k.cfg.Nodes.Refresh(ctx, o.Node, t.Member(o.Node) == nil) // after an error the owner counts as alive
-		}))
+	for i, o := range doubted {
+		m := t.Member(o.Node)
+		e := Evidence{Known: k.read, Refused: m != nil && m.Gone && m.Incarnation == o.Incarnation}
+		all.Go(panics.Guard(ctx, func() { ended[i] = k.cfg.Nodes.Resolve(ctx, o, e) }))
 	}
 	all.Wait()
+	return ended
 }
 
 // hint notifies the members that a change of the table concerns: the owners of shards that this
-// node requests, and the new owners of shards that it has released.
+// node requests, and the new owners of shards that it has released or assigned.
 func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, v *View) {
 	concerned := map[string]bool{}
 	for n, row := range k.table {
 		switch {
 		case row == before[n]:
-		case row.Next == k.cfg.Self, before[n].Owner == k.cfg.Self && row.Owner != Nobody:
+		case row.Next == k.cfg.Self, row.Owner != before[n].Owner && row.Owner != Nobody:
 			concerned[row.Owner.Node] = true
 		case before[n].Owner == k.cfg.Self:
 			concerned[v.Proposed[n]] = true

@@ -280,7 +280,8 @@ func (r *registry) answerStopped(ctx actor.Context) {
 const reportedRunning = 256
 
 func (r *registry) onReportRunning(ctx actor.Context) {
-	ctx.Respond(&lease.Running{IDs: r.index.SomeRunning(reportedRunning)})
+	counts, _ := r.index.Counts()
+	ctx.Respond(&lease.Running{IDs: r.index.SomeRunning(reportedRunning), Busy: counts[transfer.PhaseRunning.Status()] > 0})
 }
 
 // actorOf returns the actor of a shard, and starts it if necessary.

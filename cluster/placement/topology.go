@@ -33,8 +33,8 @@ type Member struct {
 	Draining, Cordoned, Held bool
 	// State is SUSPECT or DEAD rather than DRAINING where both hold.
 	State State
-	// Gone is the proof that its process has ended: its port refuses
-	// connections. A dead member without it may only be out of reach.
+	// Gone: its port has accepted connections and now refuses them, so its process has ended
+	// unless a firewall rejects. A dead member without it may only be out of reach.
 	Gone bool
 }
 

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"godwit/actors/lease"
+	"godwit/actors/ownership"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -55,6 +56,9 @@ func remove(ctx context.Context, records storage.RecordStore, key string) error 
 // checkIdle returns an error if a node runs on the store, that is, if it renews a lease while it
 // is observed.
 func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Duration) error {
+	if err := wakeLeases(ctx, records); err != nil {
+		return err
+	}
 	before, err := heldLeases(ctx, records)
 	if err != nil || len(before) == 0 {
 		return err
@@ -74,6 +78,24 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 		}
 	}
 	return nil
+}
+
+// wakeLeases makes running nodes with idle leases renew them.
+func wakeLeases(ctx context.Context, records storage.RecordStore) error {
+	return eachRecord(ctx, records, lease.Prefix, func(string) bool { return true }, func(one stored) error {
+		lease := &recordpb.Lease{}
+		if readable := one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil; !readable || !lease.GetIdle() || lease.GetReleased() {
+			return nil
+		}
+		body, err := proto.Marshal(ownership.Woken(lease))
+		if err == nil {
+			_, err = records.CompareAndSwap(ctx, one.Key, body, one.Version)
+		}
+		if storage.IsLost(err) {
+			return fmt.Errorf("%w: node %s runs; stop it", ErrInUse, lease.GetNode())
+		}
+		return err
+	})
 }
 
 // heldLeases returns the versions of all leases that are not released.

@@ -42,11 +42,12 @@ type CommandResult struct {
 }
 
 // Guarded returns actions that do not send or run anything while check fails, because a stale
-// owner must not do that.
-func (o Actions) Guarded(check func(ctx context.Context, op, name string) error) Actions {
+// owner must not do that. They call busy when they start, and its result when they end.
+func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
 	deliver, run := o.Deliver, o.Run
 	if deliver != nil {
 		o.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
+			defer busy()()
 			if err := check(ctx, "deliver", d.ID); err != nil {
 				return webhook.Answer{}, record.StoreError(err)
 			}
@@ -55,6 +56,7 @@ func (o Actions) Guarded(check func(ctx context.Context, op, name string) error)
 	}
 	if run != nil {
 		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
+			defer busy()()
 			if err := check(ctx, "run", taskID); err != nil {
 				return CommandResult{Err: record.StoreError(err)}
 			}
