@@ -103,21 +103,26 @@ func (o *Objects) openTarget(path string) (*os.File, error) {
 	return p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
 }
 
-// describe returns the description of a published file. Its ETag contains the inode and the time
-// of the last change, so that changes by other programs are noticed even if they reset the
-// modification time.
+// ETag returns the version of a file. It contains the inode and the time of the last change, so
+// that changes by other programs are noticed even if they reset the modification time.
+func ETag(info fs.FileInfo) string {
+	inode, changed := identity(info)
+	return fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed)
+}
+
+// describe returns the description of a published file.
 func (o *Objects) describe(f *os.File, info fs.FileInfo) storage.ObjectInfo {
 	token, err := o.token(f, info.Size())
 	if err != nil {
 		token = ""
 	}
-	inode, changed := identity(info)
+	_, changed := identity(info)
 	return storage.ObjectInfo{
 		Size:    info.Size(),
 		ModTime: info.ModTime(),
 		Changed: time.Unix(0, changed),
 		Mode:    info.Mode().Perm(),
-		ETag:    fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed),
+		ETag:    ETag(info),
 		Token:   token,
 	}
 }

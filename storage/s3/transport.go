@@ -117,6 +117,9 @@ type exchange struct {
 	// header is added to that of minio-go.
 	header http.Header
 
+	// query, if not "", replaces that of minio-go. The response body is then cut at maxListing.
+	query string
+
 	// unsigned is the reason why the request had no signature, "" if it had one.
 	unsigned string
 	// answer, when not nil, gets the body of the answer as it is read.
@@ -205,6 +208,9 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	for k, v := range t.header {
 		req.Header[k] = v
 	}
+	if t.query != "" {
+		req.URL.RawQuery = t.query
+	}
 	if len(t.body) > 0 && req.ContentLength == int64(len(t.body)) {
 		// With GetBody the transport itself repeats a request that met a
 		// connection closed while idle, and only if nothing was written.
@@ -220,7 +226,10 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		t.unsigned = "no credentials were found in the AWS settings"
 	}
 	start := time.Now()
-	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0)
+	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0 || t.query != "")
+	if err == nil && t.query != "" {
+		resp.Body = http.MaxBytesReader(nil, resp.Body, maxListing)
+	}
 	if err == nil && t.answer != nil {
 		resp.Body = struct {
 			io.Reader

@@ -147,6 +147,7 @@ const (
 	TooManyParts  Code = "size.too_many_parts"
 
 	ListFailed   Code = "list.failed"
+	ListDenied   Code = "list.denied"
 	ListName     Code = "list.name"
 	ListUnsorted Code = "list.unsorted"
 	NotFolder    Code = "list.not_folder"

@@ -141,6 +141,7 @@ var codeTable = [...]Info{
 	{TooManyParts, Refused, "BAD_REQUEST", exitUsage, 400, "Choose a larger part size, or leave it out."},
 
 	{ListFailed, Permanent, "UNKNOWN", exitFailed, 502, "Do not rely on this listing: entries may be missing."},
+	{ListDenied, Permanent, "FORBIDDEN", exitDenied, 403, "Check the login and the permissions of the folder; a web server must have its index pages turned on."},
 	{ListName, Permanent, "UNKNOWN", exitFailed, 502, "Rename the entry on the server: its name is not a safe relative path."},
 	{ListUnsorted, Permanent, "UNKNOWN", exitFailed, 502, "List again with --sort-first: the server does not return its keys in order."},
 	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Name a folder, or name the file without a final slash."},

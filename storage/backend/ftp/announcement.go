@@ -8,9 +8,18 @@ import (
 // announcedSize matches the usual preliminary reply to RETR: "150 Opening ... (1234 bytes)".
 var announcedSize = regexp.MustCompile(`(?m)^1(?:25|50) .*\((\d+) [Bb]ytes\)`)
 
-// announcement finds the announced size of a file in the traffic of a control connection, because the
-// library does not return that reply. It keeps nothing else.
-type announcement struct{ size int64 }
+// unreadableFolder matches how vsftpd confirms the empty listing of a folder that it cannot read, and
+// how Pure-FTPd confirms a listing that it has cut short.
+var unreadableFolder = regexp.MustCompile(`(?m)^226[ -].*(failed to open directory|Output truncated)`)
+
+// announcement finds what matters of positive replies in the traffic of a control connection, because
+// the library does not return them. It keeps nothing else.
+type announcement struct {
+	// size is that of the file that is sent.
+	size int64
+	// incomplete is set if the server has not listed all of a folder.
+	incomplete bool
+}
 
 // Write implements io.Writer.
 func (a *announcement) Write(p []byte) (int, error) {
@@ -19,5 +28,6 @@ func (a *announcement) Write(p []byte) (int, error) {
 			a.size = size
 		}
 	}
+	a.incomplete = a.incomplete || unreadableFolder.Match(p)
 	return len(p), nil
 }

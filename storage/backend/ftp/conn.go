@@ -38,6 +38,8 @@ type account struct {
 	host, address  string
 	user, password string
 	network        remote.Network
+	// noMLSD is set to list folders on a server that offers MLSD but refuses it.
+	noMLSD bool
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
@@ -247,7 +249,7 @@ func (c *Client) connect(ctx context.Context, to account) (*conn, error) {
 func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*conn, error) {
 	d := &dialer{transport: c.transports[to.scheme], account: to, ctx: ctx, explicit: explicit}
 	announced := &announcement{}
-	options := []ftp.DialOption{ftp.DialWithDialFunc(d.dial), ftp.DialWithDebugOutput(announced)}
+	options := []ftp.DialOption{ftp.DialWithDialFunc(d.dial), ftp.DialWithDebugOutput(announced), ftp.DialWithDisabledMLSD(to.noMLSD)}
 	if locator.SchemeNamed(to.scheme).TLS {
 		var err error
 		if d.tls, err = d.transport.TLS(to.network, to.host); err != nil {

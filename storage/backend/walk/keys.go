@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// lookahead is how many keys must arrive in order before the first one is yielded.
-const lookahead = 1000
+// lookahead is how many keys must arrive in order before the first one is yielded: two pages of
+// S3, so that a server that sorts only within a page is noticed.
+const lookahead = 2000
 
 // Keys yields the entries of a place whose server lists all paths itself, usually in byte order.
 // The server may leave out the paths up to after. The path of a folder ends in a slash.

@@ -1,0 +1,58 @@
+package file
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"iter"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/objects"
+	"godwit/storage/backend/walk"
+	"godwit/storage/dir"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// List implements [backend.Lister].
+func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	top := objects.Name(at.URL)
+	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
+		err := b.files.ReadDir(ctx, top, below, func(info fs.FileInfo, target string) error {
+			return add(b.entry(info, target))
+		})
+		switch kind := storage.KindOf(err); {
+		case err == nil, kind == storage.ErrNotFound && below != "" && b.exists(ctx, top): // removed meanwhile
+			return nil
+		case kind == storage.ErrNotFound:
+			return errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+		case kind == storage.ErrNotFolder:
+			return errcode.Errorf(errcode.NotFolder, "the path is not a folder")
+		case kind == storage.ErrDenied:
+			return errcode.Errorf(errcode.ListDenied, "the folder cannot be read: permission denied")
+		}
+		return backend.AsError(err)
+	}}.List(ctx, opts)
+}
+
+// exists reports whether the listed folder is still there and has entries. If not, its subfolders are
+// missing because it was moved or unmounted.
+func (b *Backend) exists(ctx context.Context, top string) bool {
+	return errors.Is(b.files.ReadDir(ctx, top, "", func(fs.FileInfo, string) error { return fs.ErrExist }), fs.ErrExist)
+}
+
+func (b *Backend) entry(info fs.FileInfo, target string) backend.Info {
+	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: b.Precision}
+	switch info.Mode().Type() {
+	case 0:
+		entry.Size, entry.ETag = info.Size(), dir.ETag(info)
+	case fs.ModeDir:
+		entry.Dir = true
+	case fs.ModeSymlink:
+		entry.Link, entry.Target = true, target
+	default:
+		entry.Special = true
+	}
+	return entry
+}

@@ -1,0 +1,131 @@
+package ftp
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+// A lineParser parses one line of a listing, and reports whether it could. The entry of a line that
+// describes no entry of the folder has the name ".".
+type lineParser func(line string, now time.Time) (backend.Info, bool)
+
+var noEntry = backend.Info{Path: "."}
+
+// parseMLSD parses a line of facts and a name (RFC 3659, section 7.2).
+func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
+	facts, name, _ := strings.Cut(line, " ")
+	if i := strings.Index(line, "; "); i >= 0 && !strings.HasSuffix(facts, ";") && strings.Contains(strings.ToLower(facts), "=slink:") {
+		facts, name = line[:i], line[i+2:] // the target of a link has spaces
+	}
+	entry, kind := backend.Info{Path: name, Size: content.UnknownSize}, ""
+	for fact := range strings.SplitSeq(facts, ";") {
+		switch key, value, _ := strings.Cut(fact, "="); strings.ToLower(key) {
+		case "type":
+			kind = value
+		case "size":
+			entry.Size = parseSize(value)
+		case "modify":
+			if modified, err := time.Parse("20060102150405", value); err == nil {
+				entry.ModTime, entry.Precision = modified.Truncate(time.Second), time.Second
+			}
+		}
+	}
+	kind, target, _ := strings.Cut(kind, ":")
+	switch kind = strings.ToLower(kind); {
+	case kind == "file":
+		return entry, name != ""
+	case kind == "cdir", kind == "pdir":
+		return noEntry, true
+	case kind == "dir":
+		entry.Dir = true
+	case kind == "os.unix=slink", kind == "os.unix=symlink":
+		entry.Link, entry.Target = true, target
+	case strings.HasPrefix(kind, "os."):
+		entry.Special = true
+	default:
+		return entry, false
+	}
+	entry.Size = content.UnknownSize
+	return entry, name != ""
+}
+
+func parseSize(digits string) int64 {
+	size, err := strconv.ParseInt(strings.ReplaceAll(digits, ",", ""), 10, 64)
+	if err != nil || size < 0 {
+		return content.UnknownSize
+	}
+	return size
+}
+
+var (
+	// unixLine matches what ls -l prints: the type, the size, a date and the name.
+	unixLine = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([-dlbcpsD])[-rwxsStTlL]{9}.*?\s(\d+) +` +
+			`((?i:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d{1,2} +(?:\d{1,2}:\d\d|\d{4})|\d{4}-\d\d-\d\d \d\d:\d\d) (.+)$`)
+	})
+	// dosLine matches what IIS prints: a date, a time, <DIR> or the size, and the name.
+	dosLine = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d\d-\d\d-\d\d(?:\d\d)?|\d{4}-\d\d-\d\d) +(\d{1,2}:\d\d(?: ?[AP]M)?) +(?:(<DIR>|<JUNCTION>|<SYMLINKD?>) +|([\d,]+) )(.+)$`)
+	})
+	totalLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?i:total) +[\d.]+[KMGT]?$`) })
+)
+
+// parseLIST parses a line in the format of Unix or DOS.
+func parseLIST(line string, now time.Time) (backend.Info, bool) {
+	if m := unixLine().FindStringSubmatch(line); m != nil {
+		return unixEntry(m[1], m[2], m[3], m[4], now), true
+	}
+	if m := dosLine().FindStringSubmatch(line); m != nil {
+		entry := backend.Info{Path: m[5], Dir: m[3] == "<DIR>", Link: m[3] != "" && m[3] != "<DIR>", Size: parseSize(m[4])}
+		for _, date := range []string{"01-02-06 ", "01-02-2006 ", time.DateOnly + " "} {
+			for _, clock := range []string{"3:04PM", "15:04"} {
+				if modified, err := time.Parse(date+clock, m[1]+" "+strings.ReplaceAll(m[2], " ", "")); err == nil {
+					entry.ModTime, entry.Precision = modified, time.Minute
+				}
+			}
+		}
+		return entry, true
+	}
+	return noEntry, totalLine().MatchString(line)
+}
+
+func unixEntry(kind, size, date, name string, now time.Time) backend.Info {
+	entry := backend.Info{Path: name, Size: content.UnknownSize}
+	entry.ModTime, entry.Precision = unixTime(strings.Join(strings.Fields(date), " "), now)
+	switch kind {
+	case "-":
+		entry.Size = parseSize(size)
+	case "d":
+		entry.Dir = true
+	case "l":
+		entry.Link = true
+		entry.Path, entry.Target, _ = strings.Cut(name, " -> ")
+	default:
+		entry.Special = true
+	}
+	return entry
+}
+
+// unixTime parses a date of ls, which has either a year or, if it is recent, the time of day.
+func unixTime(date string, now time.Time) (time.Time, time.Duration) {
+	const day = 24 * time.Hour
+	if t, err := time.Parse("Jan 2 2006", date); err == nil {
+		return t, day
+	}
+	if t, err := time.Parse("2006-01-02 15:04", date); err == nil {
+		return t, time.Minute
+	}
+	for year := now.Year() + 1; year >= now.Year()-1; year-- {
+		// The server's time zone may be ahead.
+		if t, err := time.Parse("2006 Jan 2 15:04", strconv.Itoa(year)+" "+date); err == nil && t.Before(now.Add(2*day)) {
+			return t, time.Minute
+		}
+	}
+	return time.Time{}, 0
+}

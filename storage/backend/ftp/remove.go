@@ -1,0 +1,56 @@
+package ftp
+
+import (
+	"context"
+	"path"
+	"strings"
+
+	"github.com/jlaffaye/ftp"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/fileserver"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Remove implements [backend.Remover].
+func (c *Client) Remove(ctx context.Context, at backend.Location) error {
+	u, err := c.parse(at.URL)
+	if err != nil {
+		return err
+	}
+	if locator.NamesFolder(at.URL) {
+		return errcode.Errorf(errcode.PathInvalid, "the URL names a folder")
+	}
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.ftp.Delete(pathOf(u)) })
+	switch code := codeOf(err); {
+	case err == nil:
+		c.give(on)
+		return nil
+	case code == 0:
+		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+	case code/100 == 2, (code == ftp.StatusFileUnavailable || code == ftp.StatusFileActionIgnored) && c.lacks(ctx, at, path.Base(u.Path)):
+		return nil
+	case code >= 500:
+		return errcode.Errorf(errcode.Status, "the server refuses to remove the file: %s", replyOf(err))
+	}
+	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %s", replyOf(err))
+}
+
+// lacks reports whether a listing shows that a file does not exist. FTP has one reply for files that
+// are missing and for files that are protected.
+func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {
+	at.URL = at.URL[:strings.LastIndexByte(at.URL, '/')+1]
+	other := func(path string) bool { return strings.TrimSuffix(path, "/") != name }
+	for _, err := range c.List(ctx, at, backend.ListOptions{Skip: other}) {
+		if err == nil || backend.AsError(err).Code != errcode.SourceMissing {
+			return false
+		}
+		// The folder is missing or protected too.
+		at.URL = strings.TrimSuffix(at.URL, "/")
+		u, err := c.parse(at.URL)
+		return err == nil && strings.Trim(u.Path, "/") != "" && c.lacks(ctx, at, path.Base(u.Path))
+	}
+	return true
+}

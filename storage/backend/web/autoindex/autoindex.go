@@ -1,0 +1,57 @@
+// Package autoindex parses the pages that web servers generate for folders: the HTML of nginx, Apache,
+// Caddy, rclone and Python's http.server, and the JSON of nginx and Caddy.
+package autoindex
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"net/url"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// maxToken bounds a tag or text of HTML, and an entry of JSON, in bytes.
+const maxToken = 1 << 20
+
+// ErrNotIndex is the cause of the error for a page that is no index.
+var ErrNotIndex = errors.New("not an index page")
+
+// Parse calls add for each entry of the page at a URL, whose path ends in a slash. The Path of an
+// entry is its name, which may be unsafe. Parse returns nil only if the page is a whole index;
+// otherwise the entries that were added must be discarded. Errors of r and add are returned as they are.
+func Parse(r io.Reader, page *url.URL, add func(backend.Info) error) error {
+	in := bufio.NewReader(r)
+	start, err := in.Peek(64)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	switch start = bytes.TrimLeft(start, " \t\r\n\ufeff"); {
+	case bytes.HasPrefix(start, []byte("[")):
+		return parseJSON(in, add)
+	case bytes.HasPrefix(start, []byte("<")):
+		return parseHTML(in, page, add)
+	}
+	return notIndex()
+}
+
+func notIndex() error {
+	return &errcode.Error{
+		Code: errcode.ListFailed, Err: ErrNotIndex,
+		Message: "the server's response is not the index of a folder; a file such as index.html may take its place",
+	}
+}
+
+func cutShort() error { return errcode.Errorf(errcode.ListFailed, "the index page is cut short") }
+
+// caddyLimit is the number of entries after which Caddy, by default, ends an index without notice.
+const caddyLimit = 10_000
+
+func checkCaddyLimit(count int) error {
+	if count != caddyLimit {
+		return nil
+	}
+	return errcode.Errorf(errcode.ListFailed, "the index has exactly %d entries, so Caddy may have left out others; raise file_limit of its browse option", count)
+}

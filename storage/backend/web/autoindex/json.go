@@ -1,0 +1,104 @@
+package autoindex
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// jsonEntry has the fields of both servers.
+type jsonEntry struct {
+	Name string
+	Size *int64
+	// Of nginx.
+	Type, MTime string
+	// Of Caddy.
+	URL     string
+	IsDir   *bool     `json:"is_dir"`
+	ModTime time.Time `json:"mod_time"`
+}
+
+func parseJSON(r io.Reader, add func(backend.Info) error) error {
+	limited := &io.LimitedReader{R: r, N: maxToken}
+	in := json.NewDecoder(limited)
+	if _, err := in.Token(); err != nil {
+		return jsonError(err)
+	}
+	caddyEntries := 0
+	for in.More() {
+		var raw json.RawMessage
+		if err := in.Decode(&raw); err != nil {
+			return jsonError(err)
+		}
+		limited.N = maxToken
+		var e jsonEntry
+		if !utf8.Valid(raw) { // decoding would change the name
+			return errcode.Errorf(errcode.ListFailed, "a name in the index is not valid UTF-8")
+		}
+		if json.Unmarshal(raw, &e) != nil {
+			return notIndex()
+		}
+		entry, ok := e.info()
+		if !ok {
+			return notIndex()
+		}
+		if err := add(entry); err != nil {
+			return err
+		}
+		if e.IsDir != nil {
+			caddyEntries++
+		}
+	}
+	if _, err := in.Token(); err != nil {
+		return jsonError(err)
+	}
+	if _, err := in.Token(); !errors.Is(err, io.EOF) {
+		return jsonError(err)
+	}
+	return checkCaddyLimit(caddyEntries)
+}
+
+func jsonError(err error) error {
+	_, syntax := errors.AsType[*json.SyntaxError](err)
+	switch _, coded := errors.AsType[*errcode.Error](err); {
+	case coded:
+		return err
+	case err == nil, syntax && !strings.Contains(err.Error(), "unexpected end"):
+		return notIndex()
+	}
+	return cutShort()
+}
+
+func (e jsonEntry) info() (backend.Info, bool) {
+	entry := backend.Info{Path: e.Name, Size: content.UnknownSize}
+	switch {
+	case e.IsDir != nil:
+		// Only the URL keeps bytes that are not UTF-8.
+		name, err := url.PathUnescape(strings.TrimPrefix(e.URL, "./"))
+		if err != nil {
+			return entry, false
+		}
+		entry.Path, entry.Dir, entry.ModTime = strings.TrimSuffix(name, "/"), *e.IsDir, e.ModTime.Truncate(time.Second)
+	case e.Type == "file", e.Type == "directory", e.Type == "other":
+		var err error
+		if entry.ModTime, err = http.ParseTime(e.MTime); err != nil {
+			return entry, false
+		}
+		entry.Dir, entry.Special = e.Type == "directory", e.Type == "other"
+	default:
+		return entry, false
+	}
+	if entry.Precision = time.Second; e.Size != nil && *e.Size >= 0 && !entry.Dir && !entry.Special {
+		entry.Size = *e.Size
+	}
+	return entry, entry.Path != ""
+}

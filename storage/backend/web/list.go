@@ -1,0 +1,59 @@
+package web
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/storage/backend/web/autoindex"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// acceptIndex prefers the JSON that Caddy sends on request, which has exact sizes and times.
+var acceptIndex = remote.Header{Name: "Accept", Value: "application/json, text/html;q=0.9, */*;q=0.1"}
+
+// List implements [backend.Lister] with the index pages that servers generate for folders.
+func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	top, e := locator.ParseFolder(at.URL, "url")
+	if e != nil {
+		return walk.Fail(e)
+	}
+	if !slices.ContainsFunc(at.Headers, func(h remote.Header) bool { return strings.EqualFold(h.Name, acceptIndex.Name) }) {
+		at.Headers = append(slices.Clip(at.Headers), acceptIndex)
+	}
+	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
+		req := at.Request()
+		req.URL, req.Whole = locator.BelowURL(top.String(), dir), true
+		return c.readIndex(ctx, req, dir, add)
+	}}.List(ctx, opts)
+}
+
+func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, add func(backend.Info) error) error {
+	r, err := c.Open(ctx, req)
+	if err != nil {
+		e := *backend.AsError(err)
+		switch e.Status {
+		case http.StatusNotFound, http.StatusGone:
+			e.Code = errcode.SourceMissing
+		case http.StatusUnauthorized:
+			e.Code = errcode.Login
+		case http.StatusForbidden:
+			e.Code = errcode.ListDenied
+		}
+		return &e
+	}
+	defer r.Body.Close()
+	// A mirror has the same folders below another path. Any other redirect leads to something else.
+	page, err := url.Parse(r.Shown.ActualURL)
+	if err != nil || !strings.HasSuffix(page.Path, "/"+dir) {
+		return errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", r.Shown.ActualURL)
+	}
+	return autoindex.Parse(r.Body, page, add)
+}
