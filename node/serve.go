@@ -29,6 +29,7 @@ func (n *Node) openAPI() error {
 		Engine:        n.engine,
 		Cluster:       n.engine,
 		Sets:          n.engine,
+		Places:        n.listPlace,
 		Spooler:       n.engine,
 		Commands:      n.taskActions.commands.Has,
 		Channels:      n.taskActions.hasChannel,

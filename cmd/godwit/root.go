@@ -70,9 +70,12 @@ the same command, run again after any crash, goes on where it was.`,
 	case len(a.Args) > 0 && a.Args[0] == "put":
 		root.AddCommand(create.NewPut(a))
 		return root
+	case len(a.Args) > 0 && a.Args[0] == "ls":
+		root.AddCommand(create.NewLs(a))
+		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a),
+		create.NewGet(a), create.NewPut(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"godwit/internal/network/egress"
 	"godwit/node/config"
@@ -221,10 +222,12 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	return &named
 }
 
+// below reports whether a path lies in a root. The path of a folder, which ends in a slash, may be the
+// root itself.
 func (r Rules) below(path string) bool {
 	return slices.ContainsFunc(r.Roots, func(root string) bool {
 		rel, err := filepath.Rel(root, path)
-		return err == nil && filepath.IsLocal(rel) && rel != "."
+		return err == nil && filepath.IsLocal(rel) && (rel != "." || strings.HasSuffix(path, "/"))
 	})
 }
 

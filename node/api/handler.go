@@ -26,6 +26,7 @@ type Config struct {
 	Cluster Cluster
 	Sets    Sets
 	Spooler Spooler
+	Places  Places
 	// Warm keeps warm sets; nil for a node that has none.
 	Warm WarmSets
 	// Commands and Channels tell which names this node's configuration has for
@@ -72,7 +73,7 @@ func New(cfg Config) http.Handler {
 		cfg.Called = func(string, string, time.Duration) {}
 	}
 	svc := &service{
-		engine: cfg.Engine, cluster: cfg.Cluster, sets: cfg.Sets, spooler: cfg.Spooler, pages: pageTokens{key: cfg.PageKey},
+		engine: cfg.Engine, cluster: cfg.Cluster, sets: cfg.Sets, spooler: cfg.Spooler, places: cfg.Places, pages: pageTokens{key: cfg.PageKey},
 		names: translate.Names{Commands: cfg.Commands, Channels: cfg.Channels}, traces: cfg.Traces,
 		closing: cfg.Closing, log: cfg.Logger,
 	}
@@ -102,6 +103,7 @@ func New(cfg Config) http.Handler {
 	service(godwitv1connect.CompletionServiceName, func() (string, http.Handler) { return godwitv1connect.NewCompletionServiceHandler(svc, options) })
 	service(godwitv1connect.GroupServiceName, func() (string, http.Handler) { return godwitv1connect.NewGroupServiceHandler(svc, options) })
 	service(godwitv1connect.TaskServiceName, func() (string, http.Handler) { return godwitv1connect.NewTaskServiceHandler(svc, options) })
+	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
 	if cfg.Warm != nil {
 		service(godwitv1connect.WarmServiceName, func() (string, http.Handler) {
 			return godwitv1connect.NewWarmServiceHandler(warmService{svc, cfg.Warm}, options)

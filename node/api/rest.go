@@ -10,7 +10,7 @@ import (
 
 // plain serves GET requests by way of the handler of all calls.
 func (s *service) plain(calls http.Handler) http.Handler {
-	gets := rest.New(rest.Config{Calls: calls, Transfers: s, Failure: s.failure})
+	gets := rest.New(rest.Config{Calls: calls, Transfers: s, Entries: s.listEntries, Failure: s.failure})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := s.untilClosing(r.Context())
 		defer cancel()

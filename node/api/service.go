@@ -22,6 +22,7 @@ type service struct {
 	cluster Cluster
 	sets    Sets
 	spooler Spooler
+	places  Places
 	pages   pageTokens
 	names   translate.Names
 	traces  bool

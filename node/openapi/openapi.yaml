@@ -29,6 +29,8 @@ tags:
   - name: TaskService
   - name: CompletionService
   - name: GroupService
+  - description: PlaceService reads the places that transfers use, under the same access rules.
+    name: PlaceService
   - description: RemoteService keeps remotes in the state store.
     name: RemoteService
   - name: WarmService
@@ -489,6 +491,27 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - GroupService
+  /godwit.v1.PlaceService/ListEntries:
+    post:
+      description: ListEntries streams the entries of a folder in the byte order of their paths, or the one entry of a file. The listing is complete only if the stream ends without an error and no entry has an error.
+      operationId: ListEntries
+      requestBody:
+        content:
+          application/connect+json:
+            schema:
+              $ref: '#/components/schemas/ListEntriesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/connect+json:
+              schema:
+                $ref: '#/components/schemas/ListEntriesResponse'
+          description: The messages of the stream, one envelope each.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - PlaceService
   /godwit.v1.RemoteService/CreateRemote:
     post:
       description: 'Idempotent by name: fails with remote.exists if the remote has other settings.'
@@ -1351,6 +1374,42 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/entries:
+    get:
+      description: Calls ListEntries.
+      operationId: fetchEntries
+      parameters:
+        - description: Short for a place that has only a URL.
+          in: query
+          name: url
+          schema:
+            type: string
+        - description: Lists the files of all folders below, and no folders.
+          in: query
+          name: recursive
+          schema:
+            type: boolean
+        - description: Leaves out all paths up to and including this path.
+          in: query
+          name: after
+          schema:
+            type: string
+        - description: Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
+          in: query
+          name: sortFirst
+          schema:
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/x-ndjson:
+              schema:
+                type: string
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
   /v1/groups:
     get:
       description: Calls ListGroups.
@@ -2152,6 +2211,42 @@ components:
           description: file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
           type: string
       type: object
+    Entry:
+      description: Entry is a file or folder in a listing.
+      properties:
+        dir:
+          type: boolean
+        error:
+          $ref: '#/components/schemas/Error'
+          description: Why this folder cannot be read, or why this name is unsafe. Such an entry has only a path, which must not be used as a file name.
+        etag:
+          description: Changes whenever the content changes. Absent if the server reports none.
+          type: string
+        link:
+          description: A symbolic link, which is not followed.
+          type: boolean
+        modTime:
+          description: Absent if the server reports none.
+          format: date-time
+          type: string
+        path:
+          description: Relative to the listed folder, without escapes. The path of a folder ends in a slash.
+          type: string
+        rawPath:
+          description: The exact path if it is not valid UTF-8; path then has U+FFFD in place of the invalid bytes.
+          format: byte
+          type: string
+        size:
+          description: In bytes. Absent for anything but a regular file, and if the server reports no exact size.
+          format: int64
+          type: string
+        special:
+          description: A device, a pipe or a socket.
+          type: boolean
+        target:
+          description: The text of a link, if the server reports it.
+          type: string
+      type: object
     Error:
       properties:
         code:
@@ -2533,6 +2628,33 @@ components:
           type: string
       type: object
       x-go-name: ListCompletionGroupsAnswer
+    ListEntriesRequest:
+      additionalProperties: false
+      properties:
+        after:
+          description: Leaves out all paths up to and including this path.
+          type: string
+        place:
+          $ref: '#/components/schemas/Endpoint'
+          description: The folder or file, with the login and network settings for its server.
+        recursive:
+          description: Lists the files of all folders below, and no folders.
+          type: boolean
+        sortFirst:
+          description: Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
+          type: boolean
+        url:
+          description: Short for a place that has only a URL.
+          type: string
+      type: object
+    ListEntriesResponse:
+      properties:
+        entries:
+          items:
+            $ref: '#/components/schemas/Entry'
+          type: array
+      type: object
+      x-go-name: ListEntriesAnswer
     ListGroupsRequest:
       additionalProperties: false
       properties:

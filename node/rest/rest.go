@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/node/gate"
+	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer/errcode"
 )
@@ -23,6 +24,8 @@ type Config struct {
 	Calls http.Handler
 	// Transfers are what can be watched.
 	Transfers Transfers
+	// Entries calls send for each entry of a listing.
+	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
 	// Failure makes an error of Transfers one of the API.
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
@@ -39,6 +42,7 @@ var routes = []route{
 	{"/v1/transfers", godwitv1connect.TransferServiceListTransfersProcedure, ""},
 	{"/v1/transfers/{id}", godwitv1connect.TransferServiceGetTransferProcedure, "id"},
 	{"/v1/transfers/{id}/explain", godwitv1connect.TransferServiceExplainTransferProcedure, "id"},
+	{"/v1/entries", godwitv1connect.PlaceServiceListEntriesProcedure, ""},
 	{"/v1/groups", godwitv1connect.GroupServiceListGroupsProcedure, ""},
 	{"/v1/groups/{name}", godwitv1connect.GroupServiceGetGroupProcedure, "name"},
 	{"/v1/completions", godwitv1connect.CompletionServiceListCompletionGroupsProcedure, ""},
@@ -97,6 +101,8 @@ func (g get) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case e != nil:
 		gate.Refuse(w, r, http.StatusBadRequest, e)
+	case g.route.procedure == godwitv1connect.PlaceServiceListEntriesProcedure:
+		g.watch(w, r, max(format, formatLines), body)
 	case format == formatJSON:
 		g.Calls.ServeHTTP(w, rpcRequest(r, g.route.procedure, body))
 	default:

@@ -64,7 +64,7 @@ type source func(ctx context.Context, send func(name string, m proto.Message) er
 func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte) {
 	from, e := g.source(r, body)
 	if e != nil {
-		gate.Refuse(w, r, http.StatusBadRequest, e)
+		gate.Refuse(w, r, e.Code.Info().HTTP, e)
 		return
 	}
 	s := &stream{w: w, control: http.NewResponseController(w), format: f}
@@ -98,6 +98,8 @@ func (g get) source(r *http.Request, body []byte) (source, *errcode.Error) {
 		list := &pb.ListTransfersRequest{}
 		e := strictjson.Read(body, list)
 		return (&overview{transfers: g.Transfers, list: list}).follow, e
+	case godwitv1connect.PlaceServiceListEntriesProcedure:
+		return g.entries(r, body)
 	case godwitv1connect.TransferServiceGetSummaryProcedure:
 		return (&overview{transfers: g.Transfers}).follow, nil
 	}

@@ -1,0 +1,85 @@
+package client
+
+import (
+	"context"
+	"iter"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// Entries yields the entries of a folder in the byte order of their paths, or the one entry of a
+// file. If the connection to godwit's server is lost, the listing resumes after the last entry, on
+// another server if necessary. An error ends the sequence.
+//
+// The listing is complete only if there is no error and no entry has its field Error set.
+func (c *Client) Entries(ctx context.Context, req *pb.ListEntriesRequest) iter.Seq2[*pb.Entry, error] {
+	return func(yield func(*pb.Entry, error) bool) {
+		l := &entryStream{req: proto.CloneOf(req), retry: newReconnect(c), yield: yield}
+		for {
+			err := l.receive(ctx)
+			if err == nil {
+				return
+			}
+			failure := translate(ctx, "list entries", "", err)
+			if canRetry(failure, false) {
+				if round := l.retry.fail(failure); !round {
+					continue
+				}
+				failure = l.retry.nextRound(ctx, failure)
+			}
+			if failure != nil {
+				yield(nil, failure)
+				return
+			}
+		}
+	}
+}
+
+// entryStream is a listing that may take several calls.
+type entryStream struct {
+	req   *pb.ListEntriesRequest
+	retry *reconnect
+	yield func(*pb.Entry, error) bool
+	// last is the exact path of the last entry. It is after req.After if it is not valid UTF-8.
+	last string
+}
+
+// receive makes one call. It returns nil at the end of the listing, and if no more entries are wanted.
+func (l *entryStream) receive(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	stream, err := l.retry.next().stream(ctx, l.req)
+	if err != nil {
+		cancel()
+		return err
+	}
+	defer func() {
+		cancel()
+		_ = stream.Close() // the outcome is known
+	}()
+	for known := l.last; stream.Receive(); {
+		for _, entry := range stream.Msg().Message.(*pb.ListEntriesResponse).GetEntries() {
+			path := EntryPath(entry)
+			if path <= known {
+				continue
+			}
+			l.retry.ok()
+			if l.last = max(l.last, path); l.last == entry.GetPath() {
+				l.req.After = l.last
+			}
+			if !l.yield(entry, nil) {
+				return nil
+			}
+		}
+	}
+	return stream.Err()
+}
+
+// EntryPath returns the exact path of an entry, which may be invalid UTF-8.
+func EntryPath(entry *pb.Entry) string {
+	if raw := entry.GetRawPath(); len(raw) > 0 {
+		return string(raw)
+	}
+	return entry.GetPath()
+}

@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"os/signal"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+	"unicode/utf8"
+
+	"godwit/client"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/terminal"
+	pb "godwit/protos/godwit/v1"
+)
+
+// flushDelay is how long a line of a listing may wait for others.
+const flushDelay = 10 * time.Millisecond
+
+// PrintEntries writes a listing as it arrives, and the errors of its entries to standard error. It
+// ends without an error if the reader closes the pipe.
+func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error]) error {
+	// Without a handler the signal would end the process, whose node may work for other commands.
+	broken := make(chan os.Signal, 1)
+	signal.Notify(broken, syscall.SIGPIPE)
+	defer signal.Stop(broken)
+	out := &lineBuffer{w: bufio.NewWriterSize(a.Stdout, 64<<10)}
+	var ended error
+	failed := 0
+	for entry, err := range entries {
+		if ended = err; err != nil {
+			break
+		}
+		if entry.GetError() != nil {
+			failed++
+			_ = out.flush() // the error is kept
+			a.printEntryError(entry)
+		} else if ended = a.writeEntry(out, entry); ended != nil {
+			break
+		}
+	}
+	switch err := out.flush(); {
+	case errors.Is(err, syscall.EPIPE):
+		return nil
+	case err != nil:
+		return &failure.Error{Code: failure.CodeUnwritable, Message: "the listing cannot be written: " + err.Error(), Err: err}
+	case ended == nil && failed > 0:
+		return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
+	}
+	return ended
+}
+
+func (a *App) printEntryError(entry *pb.Entry) {
+	if a.Format == JSON {
+		fmt.Fprintln(a.Stderr, CompactJSON(entry))
+		return
+	}
+	e := entry.GetError()
+	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", shownPath(client.EntryPath(entry)), terminal.Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
+}
+
+func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
+	switch a.Format {
+	case JSON:
+		return out.write(CompactJSON(entry) + "\n")
+	case YAML:
+		text, err := asYAML(encode(entry))
+		if err != nil {
+			return err
+		}
+		return out.write("---\n" + string(text))
+	}
+	size, modified, link := "-", "-", ""
+	if entry.Size != nil {
+		size = strconv.FormatInt(entry.GetSize(), 10)
+	}
+	if entry.GetModTime() != nil {
+		modified = entry.GetModTime().AsTime().Format(time.RFC3339)
+	}
+	if entry.GetLink() {
+		link = " -> ?"
+	}
+	if entry.GetTarget() != "" {
+		link = " -> " + shownPath(entry.GetTarget())
+	}
+	return out.write(fmt.Sprintf("%12s  %-20s  %s%s\n", size, modified, shownPath(client.EntryPath(entry)), link))
+}
+
+// shownPath returns a path as it is, or as a quoted string if it is not printable or could be taken
+// for such a string.
+func shownPath(path string) string {
+	if !utf8.ValidString(path) || terminal.Printable(path) != path || strings.HasPrefix(path, `"`) {
+		return strconv.Quote(path)
+	}
+	return path
+}
+
+// lineBuffer writes many lines at a time, but none later than flushDelay. After an error of its writer
+// all calls return that error.
+type lineBuffer struct {
+	mu sync.Mutex // guards the fields below
+	w  *bufio.Writer
+	// due is the timer of the next flush, nil if there is none.
+	due *time.Timer
+}
+
+func (b *lineBuffer) write(line string) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.due == nil {
+		b.due = time.AfterFunc(flushDelay, func() { _ = b.flush() })
+	}
+	_, err := b.w.WriteString(line)
+	return err
+}
+
+func (b *lineBuffer) flush() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.due != nil {
+		b.due.Stop()
+		b.due = nil
+	}
+	return b.w.Flush()
+}

@@ -1,0 +1,46 @@
+package access
+
+import (
+	"path/filepath"
+	"strings"
+
+	"godwit/transfer/locator"
+)
+
+// Hidden returns a function that reports whether a path in the listing of a folder belongs to the
+// node itself, so that [Rules.CheckURL] would refuse it. It returns nil if no path can.
+func (r Rules) Hidden(folderURL string) func(path string) bool {
+	folder, e := locator.ParseFolder(folderURL, "url")
+	switch {
+	case e != nil || !folder.Scheme.IsStore():
+		return nil
+	case folder.Scheme.HasBuckets():
+		return func(path string) bool {
+			url := locator.BelowURL(folder.String(), path)
+			return r.isRecord(url) || r.spooled(url) || locator.KeyUnder(folder.Path+path, locator.ReservedPrefix)
+		}
+	}
+	// A listing follows no links, so it reaches a private file only by its real path.
+	top, hidden := existingPart(folder.Path), map[string]bool{}
+	spool, _ := locator.FilePath(r.Spool)
+	for _, private := range append([]string{spool}, r.Private...) {
+		if path, ok := realPathBelow(top, private); ok {
+			hidden[path] = true
+		}
+	}
+	return func(path string) bool { return hidden[strings.TrimSuffix(path, "/")] }
+}
+
+// realPathBelow returns the path from a folder to a file, which need not exist yet, without links.
+func realPathBelow(folder, file string) (string, bool) {
+	absolute, err := filepath.Abs(file)
+	if err != nil || file == "" {
+		return "", false
+	}
+	resolved, err := filepath.EvalSymlinks(absolute)
+	if err != nil {
+		resolved = absolute
+	}
+	path, err := filepath.Rel(folder, resolved)
+	return filepath.ToSlash(path), err == nil && filepath.IsLocal(path)
+}

@@ -1,0 +1,90 @@
+package api
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"godwit/node/translate"
+	"godwit/panics"
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+)
+
+// A response has at most maxBatchEntries entries, and about maxBatchBytes of paths. An entry waits
+// at most maxBatchDelay for others.
+const (
+	maxBatchEntries = 500
+	maxBatchBytes   = 256 << 10
+	maxBatchDelay   = 20 * time.Millisecond
+)
+
+// Places lists folders and files as [backend.Lister] does, under the access rules of the node.
+type Places func(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error]
+
+func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	entries := make(chan *pb.Entry, maxBatchEntries)
+	ended := panics.Start(ctx, func() error {
+		defer close(entries)
+		return s.listEntries(ctx, req.Msg, func(entry *pb.Entry) error {
+			select {
+			case entries <- entry:
+				return nil
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		})
+	})
+	for first := range entries {
+		if err := stream.Send(&pb.ListEntriesResponse{Entries: batchOf(first, entries)}); err != nil {
+			return err
+		}
+	}
+	return <-ended
+}
+
+// batchOf returns an entry with those that follow soon.
+func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
+	batch, delay := []*pb.Entry{first}, time.After(maxBatchDelay)
+	for size := 0; len(batch) < maxBatchEntries && size < maxBatchBytes; {
+		select {
+		case entry, open := <-more:
+			if !open {
+				return batch
+			}
+			batch, size = append(batch, entry), size+len(entry.GetPath())+len(entry.GetTarget())
+		case <-delay:
+			return batch
+		}
+	}
+	return batch
+}
+
+// listEntries calls send for each entry of a listing.
+func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
+	place := req.GetPlace()
+	if place == nil {
+		place = &pb.Endpoint{Url: req.GetUrl()}
+	} else if req.GetUrl() != "" {
+		return errcode.Invalid(errcode.Field, "url", "give url or place, not both")
+	}
+	at, e := translate.ToLocation(place, "place")
+	if e != nil {
+		return e
+	}
+	opts := backend.ListOptions{Recursive: req.GetRecursive(), After: req.GetAfter(), SortFirst: req.GetSortFirst()}
+	for info, err := range s.places(ctx, at, opts) {
+		if err != nil && info.Path == "" {
+			return err
+		}
+		if err := send(translate.EntryMessage(info, err)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,19 @@
+package node
+
+import (
+	"context"
+	"iter"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+)
+
+// listPlace implements [api.Places] with the settings of the node, or of the command that asks.
+func (n *Node) listPlace(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	backends := n.backends
+	if n.callers != nil {
+		backends = n.callers.OfRequest(ctx)
+	}
+	opts.Skip = n.access.Hidden(at.URL)
+	return walk.Place(ctx, backends, at, opts)
+}

@@ -1,0 +1,66 @@
+package translate
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// ToLocation returns the location of a file or folder that a request names in a field.
+func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
+	if m.GetRemote() != "" || m.GetS3() != nil {
+		return backend.Location{}, unsupported(field, "remotes and S3 settings are not supported here")
+	}
+	place, e := locator.Parse(m.GetUrl(), field+".url")
+	if e != nil {
+		return backend.Location{}, e
+	}
+	at := backend.Location{URL: place.String()}
+	if at.Headers, at.Network, e = toConnection(m, field+"."); e != nil {
+		return at, e
+	}
+	at.Headers, e = remote.NormalizeHeaders(at.Headers)
+	return at, WithField(e, field+".")
+}
+
+// EntryMessage returns the message for an entry of a listing. Failure concerns this entry, or is nil.
+func EntryMessage(info backend.Info, failure error) *pb.Entry {
+	m := &pb.Entry{Path: validText(info.Path), Dir: info.Dir}
+	if !utf8.ValidString(info.Path) {
+		m.RawPath = []byte(info.Path)
+	}
+	if failure != nil {
+		m.Error = ErrorMessage(backend.AsError(failure))
+		m.Error.Message = validText(m.GetError().GetMessage())
+		return m
+	}
+	if info.Size >= 0 {
+		m.Size = proto.Int64(info.Size)
+	}
+	if modified := timestamppb.New(info.ModTime); !info.ModTime.IsZero() && modified.IsValid() {
+		m.ModTime = modified
+	}
+	if info.Link {
+		m.Link = proto.Bool(true)
+	}
+	if info.Special {
+		m.Special = proto.Bool(true)
+	}
+	if info.Target != "" {
+		m.Target = proto.String(validText(info.Target))
+	}
+	if info.ETag != "" {
+		m.Etag = proto.String(validText(info.ETag))
+	}
+	return m
+}
+
+func validText(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
