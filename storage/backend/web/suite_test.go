@@ -59,6 +59,7 @@ func TestSuite(t *testing.T) {
 			folder := t.TempDir()
 			p := placeAt(t, start(t, folder), folder)
 			p.ReadOnly = name == "rclone"
+			p.NoListing = name == "in process" || name == "without HEAD" // the pages of net/http do not say that they are indexes
 			backendtest.Run(t, p)
 		})
 	}

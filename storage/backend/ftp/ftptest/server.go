@@ -2,6 +2,7 @@
 package ftptest
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net"
@@ -27,6 +28,8 @@ type Server struct {
 	Addr string
 	// Accepted counts control connections.
 	Accepted atomic.Int32
+	// Listing is set before the server is used.
+	Listing Listing
 	// Moved counts the bytes of files that were sent.
 	Moved atomic.Int64
 	// NoRest has it not know REST. PasvHost, if not "", is the address that it names for
@@ -97,6 +100,8 @@ func (s *Server) accept() {
 type visit struct {
 	server *Server
 	text   *textproto.Conn
+	// folder is the current folder, "" for that of the server.
+	folder string
 	user   string
 	in     bool
 	offset int64
@@ -177,7 +182,7 @@ func (v *visit) obey(command, argument string) {
 	case "RETR":
 		v.send(argument)
 	default:
-		v.say("502 unknown")
+		v.browse(command, argument)
 	}
 }
 
@@ -185,7 +190,7 @@ func (v *visit) path(name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(v.server.dir, name)
+	return filepath.Join(cmp.Or(v.folder, v.server.dir), name)
 }
 
 func (v *visit) listen(extended bool) {

@@ -114,7 +114,7 @@ func (p *htmlPage) startTag(tag html.Token) error {
 		}
 	case atom.Time:
 		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05 -0700 MST"} {
-			if modified, err := time.Parse(layout, attribute(tag, "datetime")); err == nil && modified.Unix() > 0 {
+			if modified, err := time.Parse(layout, strings.TrimSpace(attribute(tag, "datetime"))); err == nil && modified.Unix() > 0 {
 				p.entry.ModTime, p.entry.Precision = modified.Truncate(time.Second), time.Second
 			}
 		}

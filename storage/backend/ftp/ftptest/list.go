@@ -1,0 +1,73 @@
+package ftptest
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+)
+
+// Listing replaces how a Server lists folders.
+type Listing struct {
+	// Send returns the content of the data connection and the final reply for LIST with an
+	// argument. Without a reply the control connection is closed.
+	Send func(argument string) (content, reply string)
+}
+
+// browse carries out a command about folders.
+func (v *visit) browse(command, argument string) {
+	switch command {
+	case "PWD":
+		v.say("257 %q", v.path(""))
+	case "CWD":
+		if info, err := os.Stat(v.path(argument)); err != nil || !info.IsDir() {
+			v.say("550 no folder")
+			return
+		}
+		v.folder = v.path(argument)
+		v.say("250 there")
+	case "LIST":
+		v.list(argument)
+	case "DELE":
+		if info, err := os.Lstat(v.path(argument)); err != nil || info.IsDir() || os.Remove(v.path(argument)) != nil {
+			v.say("550 failed")
+			return
+		}
+		v.say("250 removed")
+	default:
+		v.say("502 unknown")
+	}
+}
+
+func (v *visit) list(argument string) {
+	send := v.server.Listing.Send
+	if send == nil {
+		send = v.longFormat
+	}
+	content, reply := send(argument)
+	v.say("150 coming")
+	if c, err := v.data.Accept(); err == nil {
+		_, _ = io.WriteString(c, content) // the client notices
+		_ = c.Close()
+	}
+	if reply == "" {
+		_ = v.text.Close()
+		return
+	}
+	v.say("%s", reply)
+}
+
+// longFormat lists the current folder as ls -l does.
+func (v *visit) longFormat(string) (content, reply string) {
+	entries, err := os.ReadDir(v.path(""))
+	if err != nil {
+		return "", "451 failed"
+	}
+	var lines strings.Builder
+	for _, entry := range entries {
+		if info, err := entry.Info(); err == nil {
+			fmt.Fprintf(&lines, "%s 1 ftp ftp %8d %s %s\r\n", info.Mode(), info.Size(), info.ModTime().UTC().Format("Jan _2  2006"), info.Name())
+		}
+	}
+	return lines.String(), "226 done"
+}
