@@ -30,7 +30,8 @@ func SameSpec(a, b *request.Spec) bool {
 
 // usesFileServer reports whether a transfer names an SFTP or FTP server.
 func usesFileServer(s *request.Spec) bool {
-	return locator.SchemeOf(s.RemoteURL()).ServesFiles() || slices.ContainsFunc(s.Mirrors, locator.Where(locator.Scheme.ServesFiles))
+	hasOwnProxy := locator.Where(func(s locator.Scheme) bool { return s.Proxy == locator.FTPProxy || s.Proxy == locator.SFTPProxy })
+	return hasOwnProxy(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
 // needsAnyPair reports whether an upload has a source, a destination or a checksum that versions

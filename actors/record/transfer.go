@@ -16,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/completion"
+	"godwit/transfer/locator"
 )
 
 // A record is written in the oldest format whose readers act correctly on it. A node that does not
@@ -188,7 +189,8 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 		r.Secret = secret
 	}
 	encodeState(r.Body, s)
-	format := formatOf(r.Body)
+	// Older versions would fail a transfer with a scheme that they do not know.
+	format := max(formatOf(r.Body), locator.SchemeOf(s.Spec.Source).Format, locator.SchemeOf(s.Spec.Destination).Format)
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}

@@ -50,6 +50,9 @@ type Scheme struct {
 	// Lists and Removes mean that folders can be listed, and files removed.
 	Lists, Removes bool
 
+	// Format is the oldest record format whose readers know the scheme; 0 if all do.
+	Format uint32
+
 	// typeCode means that a path may end in ";type=i" (RFC 1738).
 	typeCode bool
 }

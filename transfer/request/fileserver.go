@@ -10,13 +10,15 @@ import (
 	"godwit/transfer/remote"
 )
 
-// checkFileServer refuses what would have no effect on a server that does not speak
-// HTTP, and a lone key elsewhere.
+// checkFileServer refuses what would have no effect on a file server, and a key without a certificate
+// for an HTTP server.
 func checkFileServer(s *Spec) *errcode.Error {
-	if !locator.SchemeOf(s.RemoteURL()).ServesFiles() {
-		if s.Network.Key != "" && s.Network.Certificate == "" {
-			return errcode.Invalid(errcode.Network, "network", "a key without a certificate belongs to sftp:// URLs")
-		}
+	scheme := locator.SchemeOf(s.RemoteURL())
+	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
+	if !onlyLogin && s.Network.Key != "" && s.Network.Certificate == "" {
+		return errcode.Invalid(errcode.Network, "network", "a key without a certificate belongs to sftp:// URLs")
+	}
+	if !scheme.ServesFiles() {
 		return nil
 	}
 	method := http.MethodGet
@@ -26,7 +28,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	if s.Method != "" && s.Method != method || len(s.Body) > 0 || s.BodySource != "" {
 		return errcode.Invalid(errcode.Method, "method", "methods and bodies belong to http:// and https:// URLs")
 	}
-	if _, _, ok := remote.Login(s.Headers); len(s.Headers) > 1 || len(s.Headers) == 1 && !ok {
+	if _, _, ok := remote.Login(s.Headers); onlyLogin && (len(s.Headers) > 1 || len(s.Headers) == 1 && !ok) {
 		return errcode.Invalid(errcode.Field, "headers", "of the headers only a login goes with a file server: Authorization, of type Basic")
 	}
 	if s.Direction == Upload {

@@ -61,10 +61,11 @@ func ReadCookies(flag, file string) (*Cookies, error) {
 // Add adds the cookies for a URL to headers that have none.
 func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	u, err := url.Parse(to)
-	if c == nil || err != nil || !locator.SchemeOf(to).TakesHTTPOptions() ||
+	if c == nil || err != nil || !locator.SchemeOf(to).OverHTTP() ||
 		slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Cookie") }) {
 		return headers
 	}
+	u.Scheme = locator.SchemeOf(to).Over
 	var all []string
 	for _, cookie := range c.jar.Cookies(u) {
 		all = append(all, cookie.Name+"="+cookie.Value)

@@ -9,6 +9,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
@@ -21,9 +22,9 @@ func (j *Job) advise(t *pb.Transfer, err error) error {
 	case code == errcode.MaybeDuplicate:
 		return cli.WithAdvice(err, "Look at the server whether the upload arrived. If it did not: "+j.retryCommand(t.GetId())+
 			".\n  An --idempotency-key lets godwit repeat it by itself.")
-	case t.GetDirection() == pb.Transfer_UPLOAD && (status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented):
+	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented):
 		return cli.WithAdvice(err, "Check the URL, or choose another --method or --protocol: the server does not take "+t.GetMethod()+" there.")
-	case t.GetDirection() == pb.Transfer_UPLOAD && (status == http.StatusNotFound || status == http.StatusConflict):
+	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusNotFound || status == http.StatusConflict):
 		return cli.WithAdvice(err, "Check the URL. If its folder does not exist on the server, make it first; WebDAV servers do that with curl -X MKCOL.")
 	case code.Retryable() && strings.HasPrefix(code.Info().Advice, "Wait: "):
 		return cli.WithAdvice(err, "Its tries are used up. Run the command again later to go on.")
