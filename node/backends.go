@@ -9,6 +9,7 @@ import (
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/web"
+	"godwit/storage/backend/webdav"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/transfer/errcode"
@@ -27,6 +28,7 @@ func (n *Node) newResolver(routes *network.Routes, ssh SSH, objects *s3.Objects,
 	}
 	r.Register(s3backend.Driver(objects), "s3")
 	r.RegisterClient(web.New(routes), "http", "https")
+	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(ftp.New(config), "ftp", "ftps")
 	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
 	return r

@@ -15,6 +15,8 @@ var schemes = []Scheme{
 	{Name: "sftp", Kind: FileServer, Port: 22, SSH: true, Proxy: SFTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 8},
 	{Name: "ftp", Kind: FileServer, Port: 21, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
 	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
+	{Name: "webdav", Kind: FileServer, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
+	{Name: "webdavs", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
 }
 
 // aliases are other spellings of schemes. An alias without a port means the PlainPort.

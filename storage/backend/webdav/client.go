@@ -1,0 +1,162 @@
+// Package webdav is the backend of WebDAV servers (RFC 4918), for webdav:// and webdavs:// URLs.
+//
+// Content is read as from any web server. It is written to a temporary file, which MOVE gives its
+// final name. Nothing is locked.
+package webdav
+
+import (
+	"cmp"
+	"context"
+	"mime"
+	"net/http"
+	"strings"
+
+	"godwit/internal/network"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/storage/backend/web"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Client is the backend of WebDAV servers. It is safe for concurrent use.
+type Client struct {
+	web    *web.Client
+	sender *upload.Sender
+}
+
+var (
+	_ backend.Client       = (*Client)(nil)
+	_ backend.StreamWriter = (*Client)(nil)
+	_ backend.Lister       = (*Client)(nil)
+	_ backend.Remover      = (*Client)(nil)
+)
+
+// New returns a Client that reaches servers by these routes.
+func New(routes *network.Routes) *Client {
+	return &Client{web: web.New(routes), sender: upload.NewSender(routes)}
+}
+
+// Close closes the idle connections.
+func (c *Client) Close() { c.web.Close() }
+
+// httpURL returns the URL of the requests for a WebDAV URL. Any other URL is returned unchanged. All
+// reserved characters of the path are escaped, because some servers take ";" for the start of
+// parameters, and the header Destination must be ASCII.
+func httpURL(url string) string {
+	scheme := locator.SchemeOf(url)
+	if !scheme.OverHTTP() || !scheme.ServesFiles() {
+		return url
+	}
+	_, rest, _ := strings.Cut(url, "://")
+	host, path, _ := strings.Cut(rest, "/")
+	return locator.BelowURL(scheme.Over+"://"+host+"/", locator.DecodeEscapes(path))
+}
+
+// Stat implements [backend.Backend].
+func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	info, err := backend.StatByHead(ctx, c, at)
+	if err != nil || info.Size > 0 {
+		return info, err
+	}
+	// Some servers respond to HEAD without the size, or with that of the empty response.
+	described, e := c.describe(ctx, at)
+	if e != nil {
+		return backend.Info{}, e
+	}
+	info.Size = described.Size
+	return info, nil
+}
+
+// Open implements [backend.Backend].
+func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	home := cmp.Or(req.Home, req.URL)
+	req.URL, req.Home = httpURL(req.URL), httpURL(home)
+	r, err := c.web.Open(ctx, req)
+	if err != nil {
+		if e := backend.AsError(err); mayBeFolder(e.Status) && c.isFolder(ctx, at, home) {
+			return nil, folderError()
+		}
+		return nil, err
+	}
+	// GET of a folder may return a page for browsers, which must not pass for a file.
+	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Shown.ActualURL, "/")) {
+		info, e := c.describeFor(ctx, at, home)
+		if e == nil && info.Dir {
+			e = folderError()
+		}
+		if e != nil {
+			_ = r.Body.Close() // the content is not wanted
+			return nil, e
+		}
+	}
+	if r.Shown.ActualURL == locator.RedactURL(req.URL) {
+		r.Shown.ActualURL = locator.RedactURL(at.URL)
+	}
+	return r, nil
+}
+
+// mayBeFolder reports whether servers respond to GET of a folder with a status.
+func mayBeFolder(status int) bool {
+	return status == http.StatusForbidden || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
+}
+
+func (c *Client) isFolder(ctx context.Context, at backend.Location, home string) bool {
+	info, e := c.describeFor(ctx, at, home)
+	return e == nil && info.Dir
+}
+
+func folderError() *errcode.Error {
+	return errcode.Errorf(errcode.Status, "the URL names a folder; name a file in it")
+}
+
+// Remove implements [backend.Remover]. It looks first, because DELETE of a folder removes everything
+// in it.
+func (c *Client) Remove(ctx context.Context, at backend.Location) error {
+	info, e := c.describe(ctx, at)
+	switch {
+	case isMissing(e):
+		return nil
+	case e != nil:
+		return e
+	case info.Dir:
+		return folderError()
+	}
+	if e := c.delete(ctx, at); e != nil {
+		return e
+	}
+	return nil
+}
+
+// delete removes what a URL names, if it exists.
+func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error {
+	r, f := c.change(ctx, at, upload.Message{Method: http.MethodDelete, Once: true})
+	if f == nil && r.Status != http.StatusOK && r.Status != http.StatusNoContent && r.Status != http.StatusNotFound {
+		f = refused(r, "remove the file")
+	}
+	if f != nil {
+		return f.Err
+	}
+	return nil
+}
+
+// change sends a request that changes what a URL names.
+func (c *Client) change(ctx context.Context, at backend.Location, m upload.Message) (*upload.Reply, *upload.Failure) {
+	m.URL = httpURL(at.URL)
+	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)
+}
+
+// refused returns the failure for a response that refuses an action.
+func refused(r *upload.Reply, action string) *upload.Failure {
+	f := r.Refused()
+	if r.Status == http.StatusLocked { // perhaps by an interrupted request that the server has not given up yet
+		f.Err.Code = errcode.StatusRetry
+	}
+	f.Err.Message = "cannot " + action + ": " + f.Err.Message
+	return f
+}
+
+func isMissing(e *errcode.Error) bool {
+	return e != nil && (e.Status == http.StatusNotFound || e.Status == http.StatusGone)
+}

@@ -1,0 +1,159 @@
+package webdav
+
+import (
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"io"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+
+	"godwit/internal/network/answers"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// maxElement is the limit for the XML of one resource, in bytes.
+const maxElement = 1 << 20
+
+// resource is a response element of a multistatus (RFC 4918, section 14.24).
+type resource struct {
+	Href string `xml:"DAV: href"`
+	// Status takes the place of the properties if the server cannot describe the resource.
+	Status    string `xml:"DAV: status"`
+	Propstats []struct {
+		Status string `xml:"DAV: status"`
+		Prop   struct {
+			Type *struct {
+				Collection *struct{} `xml:"DAV: collection"`
+			} `xml:"DAV: resourcetype"`
+			Length   string `xml:"DAV: getcontentlength"`
+			Modified string `xml:"DAV: getlastmodified"`
+			ETag     string `xml:"DAV: getetag"`
+		} `xml:"DAV: prop"`
+	} `xml:"DAV: propstat"`
+}
+
+// parseMultistatus calls each for the resources of a document. It returns nil only if the document is
+// complete, has a resource, and is followed by nothing: servers that fail in the middle of a listing
+// close the document and append their error message.
+func parseMultistatus(body io.Reader, each func(*resource) error) error {
+	limited := &io.LimitedReader{R: body, N: maxElement}
+	decoder := xml.NewDecoder(limited)
+	open, resources := false, 0
+	for {
+		token, err := decoder.Token()
+		switch token := token.(type) {
+		case xml.StartElement:
+			switch {
+			case !open && (resources > 0 || token.Name != xml.Name{Space: "DAV:", Local: "multistatus"}):
+				err = errors.New("the root element is not multistatus")
+			case !open:
+				open = true
+			case token.Name != xml.Name{Space: "DAV:", Local: "response"}:
+				err = decoder.Skip()
+			default:
+				r := &resource{}
+				if err = decoder.DecodeElement(r, &token); err != nil {
+					break
+				}
+				if err := each(r); err != nil {
+					return err
+				}
+				resources, limited.N = resources+1, maxElement
+			}
+		case xml.EndElement:
+			open = false
+		case xml.CharData:
+			if len(bytes.Trim(token, " \t\r\n\ufeff")) > 0 {
+				err = errors.New("there is text outside of its elements, perhaps an error message")
+			}
+		}
+		if errors.Is(err, io.EOF) && resources > 0 && limited.N > 0 {
+			return nil
+		}
+		if err != nil {
+			return unreadable(err)
+		}
+	}
+}
+
+// unreadable returns the error for a multistatus that cannot be parsed. An error of the connection
+// keeps its code.
+func unreadable(err error) *errcode.Error {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
+		return e
+	}
+	if errors.Is(err, io.EOF) {
+		err = errors.New("it describes nothing")
+	}
+	return errcode.Errorf(errcode.ListFailed, "the response to PROPFIND cannot be read: %v", err)
+}
+
+// split returns the clean path of the folder that has the resource, and the name in it. The name of
+// the root is empty. The href is a URL or an absolute path, which some servers do not escape.
+func (r *resource) split() (parent, name string) {
+	href := strings.TrimSpace(r.Href)
+	if locator.SchemeOf(href).HasHost() {
+		href = strings.TrimPrefix(href, locator.OriginOf(href))
+	}
+	parent, name = path.Split(strings.TrimRight(href, "/"))
+	return path.Clean("/" + locator.DecodeEscapes(parent)), locator.DecodeEscapes(name)
+}
+
+// info returns the properties of the resource without a path, or the status that the server reports
+// in their place.
+func (r *resource) info() (backend.Info, *errcode.Error) {
+	info := backend.Info{Dir: strings.HasSuffix(strings.TrimSpace(r.Href), "/"), Size: content.UnknownSize, Precision: time.Second}
+	status, described := statusOf(r.Status), len(r.Propstats) == 0
+	for _, p := range r.Propstats {
+		if statusOf(p.Status)/100 != 2 {
+			continue
+		}
+		described = true
+		if p.Prop.Type != nil {
+			info.Dir = p.Prop.Type.Collection != nil
+		}
+		if size, ok := answers.Number(strings.TrimSpace(p.Prop.Length)); ok {
+			info.Size = size
+		}
+		if modified, ok := parseTime(strings.TrimSpace(p.Prop.Modified)); ok {
+			info.ModTime = modified
+		}
+		if tag := strings.TrimSpace(p.Prop.ETag); tag != "" {
+			info.ETag = tag
+		}
+	}
+	if !described { // every resource has at least a type
+		status = statusOf(r.Propstats[0].Status)
+	}
+	if status/100 != 2 {
+		return info, answers.Refusal(status, nil, time.Time{})
+	}
+	return info, nil
+}
+
+// statusOf returns the code of a status line, 200 if there is no line, and 0 for an invalid line.
+func statusOf(line string) int {
+	fields := strings.Fields(line)
+	if len(fields) == 0 {
+		return http.StatusOK
+	}
+	status, _ := strconv.Atoi(fields[min(1, len(fields)-1)])
+	return status
+}
+
+// parseTime parses an HTTP date, or one of the other forms that servers send for getlastmodified.
+func parseTime(text string) (time.Time, bool) {
+	for _, layout := range []string{http.TimeFormat, "Mon, _2 Jan 2006 15:04:05 GMT", time.RFC1123Z, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t.UTC(), true
+		}
+	}
+	return time.Time{}, false
+}

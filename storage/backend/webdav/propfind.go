@@ -1,0 +1,149 @@
+package webdav
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// wantedProperties is the body of each PROPFIND. Without a body, servers compute all properties.
+const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
+<D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/></D:prop></D:propfind>
+`
+
+// propfind calls each for the resources that the server reports, with the decoded path of the
+// request after redirects. The credentials of at are those for the origin of home.
+func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
+	req := at.Request()
+	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL), httpURL(home), "PROPFIND", []byte(wantedProperties)
+	own := []remote.Header{{Name: "Depth", Value: depth}, {Name: "Content-Type", Value: "application/xml; charset=utf-8"}}
+	req.Headers = append(slices.DeleteFunc(slices.Clone(at.Headers), func(h remote.Header) bool {
+		return slices.ContainsFunc(own, func(o remote.Header) bool { return strings.EqualFold(o.Name, h.Name) })
+	}), own...)
+	response, err := c.web.Open(ctx, req)
+	if err != nil {
+		e := backend.AsError(err)
+		if e.Status == http.StatusMethodNotAllowed || e.Status == http.StatusNotImplemented {
+			return notWebDAV(e.Status)
+		}
+		return e
+	}
+	defer func() { _ = response.Body.Close() }()
+	final, err := url.Parse(response.Shown.ActualURL)
+	if err != nil || response.Shown.StatusCode != http.StatusMultiStatus {
+		return notWebDAV(response.Shown.StatusCode)
+	}
+	return parseMultistatus(response.Body, func(r *resource) error { return each(final.Path, r) })
+}
+
+func notWebDAV(status int) *errcode.Error {
+	e := errcode.Errorf(errcode.Status, "the server responds to PROPFIND with status %d, so there is no WebDAV at this path; check the URL", status)
+	e.Status = status
+	return e
+}
+
+// describe returns the properties of a file or folder.
+func (c *Client) describe(ctx context.Context, at backend.Location) (backend.Info, *errcode.Error) {
+	return c.describeFor(ctx, at, at.URL)
+}
+
+// describeFor is describe with credentials that were given for the origin of home.
+func (c *Client) describeFor(ctx context.Context, at backend.Location, home string) (backend.Info, *errcode.Error) {
+	var first *resource
+	err := c.propfind(ctx, at, home, "0", func(_ string, r *resource) error {
+		if first == nil {
+			first = r
+		}
+		return nil
+	})
+	if err != nil {
+		return backend.Info{}, backend.AsError(err)
+	}
+	return first.info()
+}
+
+// List implements [backend.Lister]. It reads one folder at a time, because most servers refuse
+// "Depth: infinity".
+func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	top, e := locator.ParseFolder(at.URL, "url")
+	if e != nil {
+		return walk.Fail(e)
+	}
+	return walk.Tree{ReadDir: func(ctx context.Context, dir string, add func(backend.Info) error) error {
+		folder := at
+		folder.URL = locator.BelowURL(top.String(), dir)
+		err := c.propfind(ctx, folder, folder.URL, "1", func(requested string, r *resource) error {
+			if !strings.HasSuffix(path.Clean(requested)+"/", "/"+dir) && dir != "" {
+				return errcode.Errorf(errcode.ListFailed, "the server redirects to another folder")
+			}
+			return addMember(requested, r, add)
+		})
+		if err == nil {
+			return nil
+		}
+		e := backend.AsError(err)
+		if dir == "" && (e.Status == http.StatusBadRequest || isMissing(e)) && c.isFile(ctx, folder) {
+			return notFolder()
+		}
+		return listError(e)
+	}}.List(ctx, opts)
+}
+
+// addMember passes a resource of a folder's listing to add, unless it is the folder itself.
+func addMember(folder string, r *resource, add func(backend.Info) error) error {
+	info, e := r.info()
+	parent, name := r.split()
+	// Some servers ignore case, and report names as they are stored.
+	switch folder = path.Clean(folder); {
+	case strings.EqualFold(path.Join(parent, name), folder) && !strings.EqualFold(parent, folder), name == "":
+		if e != nil { // 507 says that the listing is truncated
+			return errcode.Errorf(errcode.ListFailed, "the listing is incomplete: %s", e.Message)
+		}
+		if !info.Dir {
+			return notFolder()
+		}
+		return nil
+	case !strings.EqualFold(parent, folder):
+		return errcode.Errorf(errcode.ListFailed, "the server lists entries of another folder; a proxy in front of it must not change paths")
+	case isMissing(e): // removed meanwhile
+		return nil
+	case e != nil:
+		return errcode.Errorf(errcode.ListFailed, "the server does not describe the entry %q: %s", name, e.Message)
+	}
+	info.Path = name
+	return add(info)
+}
+
+// isFile reports whether the URL of a folder names a file without its final slash.
+func (c *Client) isFile(ctx context.Context, at backend.Location) bool {
+	at.URL = strings.TrimSuffix(at.URL, "/")
+	info, e := c.describe(ctx, at)
+	return e == nil && !info.Dir
+}
+
+func notFolder() *errcode.Error {
+	return errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
+}
+
+// listError gives a refused PROPFIND the code that listings have for its status.
+func listError(e *errcode.Error) *errcode.Error {
+	switch {
+	case isMissing(e):
+		e.Code = errcode.SourceMissing
+	case e.Status == http.StatusUnauthorized:
+		e.Code = errcode.Login
+	case e.Status == http.StatusForbidden:
+		e.Code = errcode.ListFailed
+	}
+	return e
+}
