@@ -97,9 +97,13 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 	}
 	key, version, phase := t.rec.Key, t.rec.Version, t.state.Phase
 	syncParts, dropSource := t.syncParts(ctx), t.dropSource()
+	priority := storage.PriorityNormal
+	if !releasing && t.onlyProgressed() {
+		priority = storage.PriorityProgress
+	}
 	t.Await(ctx, func(c context.Context) any {
 		syncParts(c)
-		v, err := t.cfg.Records.Write(c, key, version, body)
+		v, err := t.cfg.Records.Write(storage.WithPriority(c, priority), key, version, body)
 		if err != nil && !errors.Is(err, record.ErrFenced) {
 			return nil // the actor is being stopped
 		}
@@ -108,6 +112,12 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 		}
 		return &recordSaved{env: env, ver: v, phase: phase, released: releasing, fenced: err != nil}
 	})
+}
+
+// onlyProgressed reports whether the next write records progress for which nothing waits.
+func (t *job) onlyProgressed() bool {
+	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
+	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
 }
 
 // syncParts returns a function that syncs the stored parts before they are recorded. If some could

@@ -99,26 +99,18 @@ func (r *registry) grace() time.Duration {
 	return r.cfg.RebalanceGrace
 }
 
-// load starts to load shards, first those with interrupted transfers.
+// load starts to load shards. Those with interrupted transfers do not wait for others.
 func (r *registry) load(ctx actor.Context) {
-	for r.permits < parallelLoads && len(r.loading) > 0 {
-		r.permit(ctx, r.nextToLoad())
-	}
-	r.answerLoaded(ctx)
-}
-
-// nextToLoad removes the next shard from the queue.
-func (r *registry) nextToLoad() int {
-	at := 0
-	for i, n := range r.loading {
-		if r.urgent[n] {
-			at = i
-			break
+	waiting := r.loading[:0]
+	for _, n := range r.loading {
+		if r.permits < parallelLoads || r.urgent[n] {
+			r.permit(ctx, n)
+		} else {
+			waiting = append(waiting, n)
 		}
 	}
-	n := r.loading[at]
-	r.loading = append(r.loading[:at], r.loading[at+1:]...)
-	return n
+	r.loading = waiting
+	r.answerLoaded(ctx)
 }
 
 func (r *registry) permit(ctx actor.Context, n int) {
