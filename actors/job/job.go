@@ -36,6 +36,8 @@ type Start struct {
 	// actor of this process has crashed.
 	Given     *Created
 	Recovered bool
+	// Read is the record as it was read a moment ago, or nil.
+	Read *record.Transfer
 	// Gained is when this node acquired the transfer.
 	Gained time.Time
 	// Followed is when a client last followed it, nil for never.
@@ -173,10 +175,14 @@ func (t *job) Load(ctx actor.Context) {
 		t.onLoaded(ctx, &recordLoaded{rec: given.Record, state: &given.Snapshot.State})
 		return
 	}
+	rec := t.Read
+	t.Read = nil
 	t.Go(ctx, func(c context.Context) any {
-		rec, err := t.cfg.Records.ReadWithRetry(c, t.ID)
-		if err != nil {
-			return &recordLoaded{err: err}
+		if rec == nil {
+			var err *errcode.Error
+			if rec, err = t.cfg.Records.ReadWithRetry(c, t.ID); err != nil {
+				return &recordLoaded{err: err}
+			}
 		}
 		return &recordLoaded{rec: rec, state: rec.State(), theirs: t.cfg.HasOtherOwner(c, rec), died: t.cfg.ownerDied(c, rec)}
 	})

@@ -36,6 +36,8 @@ type (
 		mayResume bool
 		// endedVersion is the version of the record if the transfer has ended and has no work left.
 		endedVersion storage.Version
+		// interrupted is the record if the transfer was running.
+		interrupted *recentRecord
 	}
 	// recordsListed has the records of a loaded shard.
 	recordsListed struct {
@@ -50,6 +52,22 @@ type (
 	ownersDue   struct{}
 	ownersEnded struct{ owners map[ownership.Owner]bool }
 )
+
+// recentRecord is a record that was read when its shard was loaded.
+type recentRecord struct {
+	rec  *record.Transfer
+	read time.Time
+}
+
+// takeRecent returns the record of an interrupted transfer if it was read a moment ago, which saves
+// its actor a read during a takeover. If the record has changed since, the actor's claim fails.
+func (t *transferRow) takeRecent() *record.Transfer {
+	recent := t.interrupted
+	if t.interrupted = nil; recent == nil || time.Since(recent.read) > rereadDelay {
+		return nil
+	}
+	return recent.rec
+}
 
 // receiveRecords handles the results of reading records.
 func (s *shard) receiveRecords(ctx actor.Context) {
@@ -123,6 +141,9 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	if l.entry.Terminal() && !l.entry.NeedsCleanup {
 		l.endedVersion = rec.Version
 	}
+	if l.entry.Runs() {
+		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
+	}
 	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)
 	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
 	if s.cfg.HasOtherOwner(ctx, rec) {
@@ -165,6 +186,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 		s.checkOwnersLater(ctx)
 	} else {
 		t.entry.Requeue()
+		t.interrupted = l.interrupted
 	}
 	if s.cfg.OnDemand && !t.entry.Terminal() {
 		t.entry.Pause()

@@ -60,6 +60,8 @@ type transferRow struct {
 	otherOwner *ownership.Owner
 	// created is the record after its creation, so that it need not be read until an actor has it.
 	created *job.Created
+	// interrupted is the record of a transfer that was running on its last node, until it has an actor.
+	interrupted *recentRecord
 	// creator waits for the completion group to accept the transfer.
 	creator *creator
 	// crashed is the time of the actor's last crash, or nil.
@@ -205,10 +207,10 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 	}
 	t.restarting = false
 	cfg, id, self, began := &s.cfg.Config, t.entry.ID, ctx.Self(), s.began
-	first, given := true, s.takeCachedRecord(t)
+	first, given, read := true, s.takeCachedRecord(t), t.takeRecent()
 	s.spawn(ctx, &t.child, "t-"+id, func() actor.Actor {
-		start := job.Start{ID: id, Reports: self, Given: given, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
-		first, given, request = false, nil, nil
+		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
+		first, given, read, request = false, nil, nil, nil
 		return job.New(cfg, start)
 	})
 }
