@@ -178,7 +178,7 @@ func (s *System) describeSource(ctx context.Context, spec *request.Spec, req bac
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
 	if locator.SchemeOf(req.URL).IsStore() {
-		info, err := s.cfg.stores().For(ctx).Of(spec, req.URL).Stat(ctx, places.Name(req.URL))
+		info, err := s.cfg.stores().For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
 		if err != nil {
 			return Comparison{}, record.StoreError(err)
 		}

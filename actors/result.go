@@ -120,7 +120,7 @@ const lastDownloadsPage = 4
 // version, or nil.
 func (s *System) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
-		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.Destination,
+		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
 		Order: catalog.ByEnd, Descending: true, Limit: lastDownloadsPage,
 	}
 	for {

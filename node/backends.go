@@ -22,11 +22,11 @@ type SSH = callers.SSH
 // if the node may use no files.
 func (n *Node) newResolver(routes *network.Routes, ssh SSH, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
 	config := routes.Config()
-	r := &backend.Resolver{Rules: n.checkURL}
+	r := &backend.Resolver{Rules: n.checkURL, Remotes: n.remotes, Personal: n.role.foreground}
 	if files != nil {
 		r.Register(backend.Fixed(file.New(files)), "file")
 	}
-	r.Register(s3backend.Driver(objects), "s3")
+	r.Register(s3backend.Driver(n.s3Config(config, objects)), "s3")
 	r.RegisterClient(web.New(routes), "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(ftp.New(config), "ftp", "ftps")

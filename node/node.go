@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
@@ -29,6 +30,7 @@ import (
 	"godwit/node/gate"
 	"godwit/node/metrics"
 	"godwit/node/otlp"
+	"godwit/node/remotes"
 	"godwit/node/secret"
 	"godwit/node/shortage"
 	"godwit/node/statestore"
@@ -73,6 +75,7 @@ type Node struct {
 	links       *bandwidth.Links
 	// callers are the commands that share the node; nil for a service.
 	callers *callers.Registry
+	remotes *remotes.Registry
 	// warm keeps warm sets; nil for the node of a person, which is soon gone.
 	warm      *warm.Manager
 	shortages *shortage.Watcher
@@ -180,7 +183,7 @@ func (n *Node) openCredentials() (err error) {
 func (n *Node) openSource() error {
 	n.engine = &engine{}
 	n.access = access.Rules{
-		Policy: egress.ForegroundPolicy(), AnyFile: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
+		Policy: egress.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
 		HoldsRecords: n.state.HoldsObject,
 		Private: []string{
 			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
@@ -193,6 +196,10 @@ func (n *Node) openSource() error {
 			return err
 		}
 		n.access.Policy = egress.ServerPolicy(allow, n.self())
+	}
+	n.remotes = &remotes.Registry{
+		Check:     n.access.CheckRemote,
+		Transfers: func(ctx context.Context, q actors.Query) (actors.Page, error) { return n.engine.List(ctx, q) },
 	}
 	config := network.Config{
 		Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version,
@@ -302,6 +309,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		return nil, statestore.OpenError(err)
 	}
 	n.records = records
+	n.remotes.Records = &record.Store{Records: records, Sealer: n.sealer, Meter: n.metrics, Random: rand.Float64, Logger: n.cfg.Logger}
 	clusterID, err := n.checkRecords(ctx)
 	if err != nil {
 		return nil, err

@@ -30,6 +30,7 @@ func (n *Node) openAPI() error {
 		Cluster:       n.engine,
 		Sets:          n.engine,
 		Places:        n.listPlace,
+		Remotes:       n.remotes,
 		Spooler:       n.engine,
 		Commands:      n.taskActions.commands.Has,
 		Channels:      n.taskActions.hasChannel,

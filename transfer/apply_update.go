@@ -139,7 +139,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		return m.conflict("replace", "only the request of a download can be replaced")
 	case m.Phase.Terminal() && m.Phase != PhaseFailed || m.Purging:
 		return m.conflict("replace", "it has ended")
-	case spec.DestinationAccount.S3.Endpoint != m.Spec.DestinationAccount.S3.Endpoint:
+	case !spec.DestinationAccount.S3.SameServer(m.Spec.DestinationAccount.S3):
 		return m.conflict("replace", "its destination is at another S3 server")
 	case m.active():
 		return m.conflict("replace", "pause it first")

@@ -100,7 +100,7 @@ func DestinationKey(s *request.Spec) string {
 	if s.Direction == request.Upload {
 		return ""
 	}
-	return s.Destination
+	return s.DestinationAccount.S3.Qualify(s.Destination)
 }
 
 // Kind returns status and direction of the transfer.
@@ -187,7 +187,7 @@ func FaultyEntry(id string, fault *errcode.Error) Entry {
 	}
 }
 
-// Brief returns a snapshot with the fields of the entry.
+// Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
 func (e *Entry) Brief() *record.Snapshot {
 	return &record.Snapshot{State: transfer.State{
 		Spec:  request.Spec{ID: e.ID, Direction: e.Kind().Direction, Destination: e.Destination, Size: e.size},

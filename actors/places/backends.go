@@ -8,16 +8,25 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
 // locationOf returns the location of a URL of a transfer. The access rules were applied to the URL
-// when the transfer got it.
+// when the transfer got it. Source and destination may have the same URL at different servers; here
+// such a URL means the destination.
 func locationOf(spec *request.Spec, url string) backend.Location {
+	at := backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
 	if url == spec.Source && spec.BetweenServers() {
-		return backend.Location{URL: url, Headers: spec.SourceHeaders, Network: spec.SourceNetwork, Admitted: true}
+		at.Headers, at.Network = spec.SourceHeaders, spec.SourceNetwork
 	}
-	return backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
+	switch url {
+	case spec.Destination:
+		at.Account = spec.DestinationAccount
+	case spec.Source:
+		at.Account = spec.SourceAccount
+	}
+	return at
 }
 
 // Backend returns the backend for a URL of a transfer. Call Guard.Check before changing anything
@@ -30,6 +39,13 @@ func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error)
 // where the transfer was created, whatever the current settings say.
 func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
 	return s.forTransfer(spec).partsAt(locationOf(spec, url))
+}
+
+// SourceStore returns the store for the source of a transfer, nil if there is none.
+func (s Stores) SourceStore(spec *request.Spec) storage.ObjectStore {
+	at := locationOf(spec, spec.Source)
+	at.Account = spec.SourceAccount
+	return s.forTransfer(spec).partsAt(at)
 }
 
 // At returns the store for a URL with the current settings, nil if there is none. The caller has
@@ -75,8 +91,13 @@ type router struct {
 	spec     request.Spec
 }
 
+// resolve returns the backend for the source or a mirror.
 func (r router) resolve(url string) (backend.Backend, error) {
-	return r.backends.Resolve(locationOf(&r.spec, url))
+	at := locationOf(&r.spec, url)
+	if at.Account = (remote.Account{}); url == r.spec.Source {
+		at.Account = r.spec.SourceAccount
+	}
+	return r.backends.Resolve(at)
 }
 
 func (r router) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
@@ -96,7 +117,9 @@ func (r router) Open(ctx context.Context, req backend.Request) (*backend.Respons
 }
 
 func (r router) writer(url string) (backend.StreamWriter, *upload.Failure) {
-	b, err := r.resolve(url)
+	at := locationOf(&r.spec, url)
+	at.Account = r.spec.DestinationAccount
+	b, err := r.backends.Resolve(at)
 	if err != nil {
 		return nil, &upload.Failure{Err: backend.AsError(err)}
 	}

@@ -60,9 +60,16 @@ func Traits(store storage.ObjectStore) transfer.Traits {
 	}
 }
 
-// SiteOf returns the S3 server of a new transfer, "" if it uses none.
+// SiteOf returns the S3 server of the current settings if a new transfer uses that server, else "".
 func (s Stores) SiteOf(spec *request.Spec) string {
-	for _, place := range urlsOf(spec) {
+	others := *spec
+	if spec.SourceAccount.S3.HasOwnServer() {
+		others.Source = ""
+	}
+	if spec.DestinationAccount.S3.HasOwnServer() {
+		others.Destination = ""
+	}
+	for _, place := range urlsOf(&others) {
 		if sited, ok := s.At(place).(storage.Sited); ok {
 			return sited.Site()
 		}

@@ -74,7 +74,7 @@ func copyPins(to, from *request.Outgoing) {
 func (s *Store) pinSources(ctx context.Context, spec *request.Spec) (err *errcode.Error) {
 	o := &spec.Outgoing
 	if len(o.Form.Parts) == 0 {
-		o.SourcePin, err = s.pin(ctx, spec.Source, "source")
+		o.SourcePin, err = s.pinSource(ctx, spec)
 		return err
 	}
 	if o.Form.Boundary == "" {
@@ -83,7 +83,7 @@ func (s *Store) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 	o.Form.Parts = append([]request.FormPart(nil), o.Form.Parts...)
 	for i := range o.Form.Parts {
 		if p := &o.Form.Parts[i]; p.Source != "" {
-			if p.Pin, err = s.pin(ctx, p.Source, "form.parts"); err != nil {
+			if p.Pin, err = pin(ctx, s.Stores.For(ctx).At(p.Source), p.Source, "form.parts"); err != nil {
 				return err
 			}
 		}
@@ -91,9 +91,12 @@ func (s *Store) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 	return nil
 }
 
-// pin returns the version of a source.
-func (s *Store) pin(ctx context.Context, source, field string) (request.Pin, *errcode.Error) {
-	store := s.Stores.For(ctx).At(source)
+func (s *Store) pinSource(ctx context.Context, spec *request.Spec) (request.Pin, *errcode.Error) {
+	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source, "source")
+}
+
+// pin returns the version of a source in a store, which may be nil.
+func pin(ctx context.Context, store storage.ObjectStore, source, field string) (request.Pin, *errcode.Error) {
 	if store == nil {
 		e := places.NoStoreFor(source)
 		e.Op, e.Field = createOp, field

@@ -16,7 +16,7 @@ func (s *Store) CheckStored(ctx context.Context, spec *request.Spec) error {
 	}
 	err := s.checkSpooled(spec)
 	if err == nil {
-		_, err = s.pin(ctx, spec.Source, "source")
+		_, err = s.pinSource(ctx, spec)
 	}
 	if err == nil {
 		err = checkAge(spec, time.Now())

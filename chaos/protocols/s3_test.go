@@ -64,7 +64,7 @@ func useS3(w *world, cfg *actors.Config, url string) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	cfg.Backends.Register(s3backend.Driver(objects), "s3")
+	cfg.Backends.Register(s3backend.Driver(s3backend.Config{Store: objects}), "s3")
 }
 
 var s3Up = subject{

@@ -25,9 +25,10 @@ import (
 // leave a root when files are opened. The engine applies the rules: see actors.Access.
 type Rules struct {
 	Policy egress.Policy
-	// AnyFile allows file:// anywhere; otherwise only below roots.
-	AnyFile bool
-	Roots   []string
+	// Personal means that the node works for the user who runs it: files may lie anywhere, not only
+	// below the roots, and the AWS profiles may be used.
+	Personal bool
+	Roots    []string
 	// Spool is where the node writes sources itself: a URL that ends in a slash, ""
 	// for nowhere.
 	Spool string
@@ -41,6 +42,9 @@ type Rules struct {
 
 // Check judges a normalized specification.
 func (r Rules) Check(spec *request.Spec) *errcode.Error {
+	if e := r.checkAccounts(spec); e != nil {
+		return e
+	}
 	if spec.Resolver.URL != "" {
 		if e := r.checkFar("resolver.url", spec.Resolver.URL); e != nil {
 			return e
@@ -158,7 +162,7 @@ func (r Rules) checkNear(place, field, does string) *errcode.Error {
 		denied.Message = "this node keeps spooled sources there"
 	case r.isRecord(place):
 		denied.Message = "this node keeps its state there"
-	case isFile && !r.AnyFile && !r.below(path):
+	case isFile && !r.Personal && !r.below(path):
 		denied.Message = "this node " + does + " files below its file roots only"
 	case isFile && r.isPrivate(path):
 		denied.Message = "this node keeps its state or its keys there"

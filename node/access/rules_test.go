@@ -10,7 +10,7 @@ import (
 
 func TestAdmissionOfUploads(t *testing.T) {
 	server := Rules{Policy: egress.ServerPolicy(nil, nil), Roots: []string{"/srv"}, Spool: "file:///state/spool/"}
-	person := Rules{Policy: egress.ForegroundPolicy(), AnyFile: true, Spool: "file:///state/spool/"}
+	person := Rules{Policy: egress.ForegroundPolicy(), Personal: true, Spool: "file:///state/spool/"}
 	inS3 := Rules{Policy: egress.ServerPolicy(nil, nil), Spool: "s3://state/cluster-spool/"}
 	upload := func(change func(*request.Spec)) request.Spec {
 		spec := request.Spec{Direction: request.Upload, Source: "file:///srv/f", Destination: "https://example.com/u"}
@@ -43,7 +43,7 @@ func TestAdmissionOfUploads(t *testing.T) {
 		}), errcode.PathDenied, "upload.form"},
 		"spooled":         {server, upload(func(s *request.Spec) { s.Source, s.Outgoing.Spooled = "file:///state/spool/x", true }), "", ""},
 		"not spooled":     {server, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},
-		"no spool":        {Rules{AnyFile: true}, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},
+		"no spool":        {Rules{Personal: true}, upload(func(s *request.Spec) { s.Outgoing.Spooled = true }), errcode.PathDenied, "source.url"},
 		"of somebody":     {person, upload(func(s *request.Spec) { s.Source = "file:///state/spool/x" }), errcode.PathDenied, "source.url"},
 		"spooled in S3":   {inS3, upload(func(s *request.Spec) { s.Source, s.Outgoing.Spooled = "s3://state/cluster-spool/x", true }), "", ""},
 		"elsewhere in S3": {inS3, upload(func(s *request.Spec) { s.Source, s.Outgoing.Spooled = "s3://other/cluster-spool/x", true }), errcode.PathDenied, "source.url"},

@@ -25,6 +25,9 @@ var completions = kind[actors.Completion, pb.CompletionGroup]{
 const maxAdded = 10000
 
 func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
+	if e := s.resolveTemplate(ctx, req.Msg.GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
+		return nil, e
+	}
 	spec, made, e := s.names.ToCompletionSpec(req.Msg.GetCompletionGroup())
 	if e != nil {
 		return nil, e

@@ -20,7 +20,7 @@ import (
 )
 
 func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	w, e := s.wanted(req.Msg.GetTransfer(), req.Header())
+	w, e := s.wanted(ctx, req.Msg.GetTransfer(), req.Header())
 	if e != nil {
 		return nil, e
 	}
@@ -49,7 +49,10 @@ type wanted struct {
 }
 
 // wanted checks what is asked for, and adds what it leaves open.
-func (s *service) wanted(t *pb.Transfer, header http.Header) (*wanted, *errcode.Error) {
+func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header) (*wanted, *errcode.Error) {
+	if e := s.resolveRemotes(ctx, t, "transfer."); e != nil {
+		return nil, e
+	}
 	spec, e := translate.ToSpec(t)
 	if e != nil {
 		return nil, e

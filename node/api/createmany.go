@@ -33,7 +33,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 			Code: errcode.TooLarge, Field: "transfers", Message: fmt.Sprintf("one call creates at most %d transfers", maxCreated),
 		}
 	}
-	all, results := s.allWanted(asked, req.Header())
+	all, results := s.allWanted(ctx, asked, req.Header())
 	if req.Msg.GetNewDestinations() {
 		if err := s.refuseKnown(ctx, all, results); err != nil {
 			return nil, err
@@ -76,11 +76,11 @@ func refused(e *errcode.Error) *pb.CreateTransferResult {
 }
 
 // allWanted checks all transfers. Those that cannot be have a result.
-func (s *service) allWanted(asked []*pb.Transfer, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
+func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
 	all, results := make([]*wanted, len(asked)), make([]*pb.CreateTransferResult, len(asked))
 	for i, t := range asked {
 		var e *errcode.Error
-		if all[i], e = s.wanted(t, header); e != nil {
+		if all[i], e = s.wanted(ctx, t, header); e != nil {
 			results[i] = refused(e)
 		}
 	}
@@ -95,9 +95,10 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		if results[i] != nil || w.Direction != request.Download {
 			continue
 		}
-		if _, twice := writers[w.Destination]; !twice {
-			writers[w.Destination] = nil
-			query.Destinations = append(query.Destinations, w.Destination)
+		key := w.DestinationAccount.S3.Qualify(w.Destination)
+		if _, twice := writers[key]; !twice {
+			writers[key] = nil
+			query.Destinations = append(query.Destinations, key)
 		}
 	}
 	for more := len(writers) > 0; more; {
@@ -117,7 +118,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		if results[i] != nil || w.Direction != request.Download {
 			continue
 		}
-		others := writers[w.Destination]
+		others := writers[w.DestinationAccount.S3.Qualify(w.Destination)]
 		// A call that is repeated finds what it has made before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
 			results[i] = refused(&errcode.Error{

@@ -27,6 +27,8 @@ type Config struct {
 	Sets    Sets
 	Spooler Spooler
 	Places  Places
+	// Remotes is nil for a node that has none.
+	Remotes Remotes
 	// Warm keeps warm sets; nil for a node that has none.
 	Warm WarmSets
 	// Commands and Channels tell which names this node's configuration has for
@@ -73,7 +75,7 @@ func New(cfg Config) http.Handler {
 		cfg.Called = func(string, string, time.Duration) {}
 	}
 	svc := &service{
-		engine: cfg.Engine, cluster: cfg.Cluster, sets: cfg.Sets, spooler: cfg.Spooler, places: cfg.Places, pages: pageTokens{key: cfg.PageKey},
+		engine: cfg.Engine, cluster: cfg.Cluster, sets: cfg.Sets, spooler: cfg.Spooler, places: cfg.Places, remotes: cfg.Remotes, pages: pageTokens{key: cfg.PageKey},
 		names: translate.Names{Commands: cfg.Commands, Channels: cfg.Channels}, traces: cfg.Traces,
 		closing: cfg.Closing, log: cfg.Logger,
 	}
@@ -104,6 +106,9 @@ func New(cfg Config) http.Handler {
 	service(godwitv1connect.GroupServiceName, func() (string, http.Handler) { return godwitv1connect.NewGroupServiceHandler(svc, options) })
 	service(godwitv1connect.TaskServiceName, func() (string, http.Handler) { return godwitv1connect.NewTaskServiceHandler(svc, options) })
 	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
+	if cfg.Remotes != nil {
+		service(godwitv1connect.RemoteServiceName, func() (string, http.Handler) { return godwitv1connect.NewRemoteServiceHandler(svc, options) })
+	}
 	if cfg.Warm != nil {
 		service(godwitv1connect.WarmServiceName, func() (string, http.Handler) {
 			return godwitv1connect.NewWarmServiceHandler(warmService{svc, cfg.Warm}, options)

@@ -28,6 +28,9 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 		asked.Id, asked.Destination = "inspected", &pb.Endpoint{Url: "file:///inspected"}
 		asked.ObjectHeaders = nil // they belong to the destination
 	}
+	if e := s.resolveRemotes(ctx, asked, "transfer."); e != nil {
+		return nil, e
+	}
 	spec, e := translate.ToSpec(asked)
 	if e == nil && spec.Direction != request.Download {
 		e = &errcode.Error{Code: errcode.Enum, Field: "transfer.direction", Message: "only the source of a download can be inspected"}
@@ -57,7 +60,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 }
 
 func (s *service) FindResult(ctx context.Context, req *connect.Request[pb.FindResultRequest]) (*connect.Response[pb.FindResultResponse], error) {
-	w, e := s.wanted(req.Msg.GetTransfer(), req.Header())
+	w, e := s.wanted(ctx, req.Msg.GetTransfer(), req.Header())
 	if e != nil {
 		return nil, e
 	}

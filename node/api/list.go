@@ -67,7 +67,11 @@ func (s *service) query(req *pb.ListTransfersRequest) (actors.Query, error) {
 		if e != nil {
 			return q, e
 		}
-		q.Destination = place.String()
+		account, e := translate.ToAccount(&pb.Endpoint{S3: req.GetDestinationS3()}).Normalize(place.String(), "destination")
+		if e != nil {
+			return q, e
+		}
+		q.Destination = account.S3.Qualify(place.String())
 	}
 	q.NeedsAttention, q.AttentionCode, q.Search = req.GetNeedsAttention(), req.GetAttentionCode(), searchText(req.GetSearch())
 	if q.Order, q.Descending, e = order(req); e != nil {

@@ -23,6 +23,7 @@ type service struct {
 	sets    Sets
 	spooler Spooler
 	places  Places
+	remotes Remotes
 	pages   pageTokens
 	names   translate.Names
 	traces  bool

@@ -42,6 +42,9 @@ var (
 )
 
 func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.CreateWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
+	if e := s.resolveRemotes(ctx, req.Msg.GetWarmSet().GetDownload(), "warmSet.download."); e != nil {
+		return nil, e
+	}
 	spec, e := s.names.ToWarmSpec(req.Msg.GetWarmSet())
 	if e != nil {
 		return nil, e

@@ -1493,6 +1493,53 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/remotes:
+    get:
+      description: Calls ListRemotes.
+      operationId: fetchRemotes
+      parameters:
+        - description: 1 to 1000; 100 when 0.
+          in: query
+          name: pageSize
+          schema:
+            format: int32
+            type: integer
+        - in: query
+          name: pageToken
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListRemotesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
+  /v1/remotes/{name}:
+    get:
+      description: Calls GetRemote.
+      operationId: fetchRemote
+      parameters:
+        - in: path
+          name: name
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Remote'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
   /v1/summary:
     get:
       description: Calls GetSummary. With watch, the route sends {"summary":…} whenever the numbers change.
@@ -2761,6 +2808,9 @@ components:
         destination:
           description: Only downloads to this place.
           type: string
+        destinationS3:
+          $ref: '#/components/schemas/S3Settings'
+          description: 'The S3 server of destination, if it is not that of the node: its endpoint or profile.'
         direction:
           enum:
             - DOWNLOAD

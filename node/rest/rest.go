@@ -51,6 +51,8 @@ var routes = []route{
 	{"/v1/tasks/{id}", godwitv1connect.TaskServiceGetTaskProcedure, "id"},
 	{"/v1/warm", godwitv1connect.WarmServiceListWarmSetsProcedure, ""},
 	{"/v1/warm/{name}", godwitv1connect.WarmServiceGetWarmSetProcedure, "name"},
+	{"/v1/remotes", godwitv1connect.RemoteServiceListRemotesProcedure, ""},
+	{"/v1/remotes/{name}", godwitv1connect.RemoteServiceGetRemoteProcedure, "name"},
 	{"/v1/nodes", godwitv1connect.ClusterServiceListNodesProcedure, ""},
 	{"/v1/nodes/{name}", godwitv1connect.ClusterServiceGetNodeProcedure, "name"},
 }

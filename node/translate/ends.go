@@ -26,6 +26,7 @@ func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	if e := refuseConnections(m); e != nil {
 		return e
 	}
+	spec.SourceAccount, spec.DestinationAccount = ToAccount(m.GetSource()), ToAccount(m.GetDestination())
 	server, serverField, other, otherField := m.GetSource(), "source", m.GetDestination(), "destination"
 	if spec.Direction == request.Upload {
 		server, serverField, other, otherField = other, otherField, server, serverField
@@ -54,23 +55,24 @@ func toConnection(c connection, parent string) ([]remote.Header, remote.Network,
 	return toHeaders(c.GetHeaders()), network, WithField(e, parent)
 }
 
-// refuseConnections refuses headers and network settings in endpoints that cannot have their own.
+// refuseConnections refuses headers, network settings and accounts in endpoints that cannot have their own.
 func refuseConnections(m *pb.Transfer) *errcode.Error {
-	const why = "only source and destination have their own headers and network"
+	const why = "only source and destination have their own headers, network, remote and S3 settings"
+	hasOwn := func(m *pb.Endpoint) bool { return hasConnection(m) || !ToAccount(m).IsZero() }
 	for _, mirror := range m.GetMirrors() {
-		if hasConnection(mirror) {
+		if hasOwn(mirror) {
 			return unsupported("mirrors", why)
 		}
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {
-		if hasConnection(part.GetSource()) {
+		if hasOwn(part.GetSource()) {
 			return unsupported("upload.form.parts.source", why)
 		}
 	}
 	switch {
-	case hasConnection(m.GetBodySource()):
+	case hasOwn(m.GetBodySource()):
 		return unsupported("bodySource", why)
-	case hasConnection(m.GetContinueFrom()):
+	case hasOwn(m.GetContinueFrom()):
 		return unsupported("continueFrom", why)
 	}
 	return nil

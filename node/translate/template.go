@@ -55,9 +55,9 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 	}
 	m := ToMessage(&record.Snapshot{State: transfer.State{Spec: *spec}})
 	if spec.Source != "" {
-		m.Source = &pb.Endpoint{Url: shownTemplate(spec.Source)}
+		m.Source = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Source)}, spec.SourceAccount)
 	}
-	m.Destination = &pb.Endpoint{Url: shownTemplate(spec.Destination)}
+	m.Destination = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Destination)}, spec.DestinationAccount)
 	// It is no transfer yet.
 	m.Progress = nil
 	return m

@@ -23,6 +23,8 @@ type Location struct {
 	Network remote.Network
 	// Account names the remote or has the S3 settings of the location.
 	Account remote.Account
+	// Remote is the remote of the account as it is now. The Resolver sets it for drivers.
+	Remote *remote.Remote
 	// Site is the S3 server, as storage.Sited names it; "" for the server of the current settings.
 	Site string
 	// Admitted reports that the access rules were applied already, as for the URLs of a transfer.

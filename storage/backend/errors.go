@@ -18,6 +18,9 @@ func StoreError(err error) *errcode.Error {
 		}
 		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
 	}
+	if refusal := (*errcode.Error)(nil); se.Kind == storage.ErrDenied && errors.As(se.Err, &refusal) {
+		return refusal // of a remote or of the egress rules
+	}
 	e.Op, e.Subject = se.Op, se.Name
 	e.Message = se.Error()
 	switch se.Kind {

@@ -21,6 +21,11 @@ func Fixed(b Backend) Driver {
 type Resolver struct {
 	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
 	Rules func(url string) *errcode.Error
+	// Remotes may be nil if there are none.
+	Remotes Remotes
+	// Personal means that the remotes belong to whoever makes a request, so that the request's network
+	// settings may be used together with their secrets.
+	Personal bool
 
 	drivers map[string]Driver
 	closers []func()
@@ -61,6 +66,9 @@ func (r *Resolver) Resolve(at Location) (Backend, error) {
 	driver := r.drivers[scheme]
 	if driver == nil {
 		return nil, errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// URLs", scheme)
+	}
+	if at.Account.Remote != "" {
+		return r.throughRemote(driver, at)
 	}
 	return driver(at)
 }

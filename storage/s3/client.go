@@ -22,6 +22,9 @@ func newCore(cfg Config) (*minio.Core, error) {
 		return nil, err
 	}
 	var transport http.RoundTripper = byPriority{lease: newTransport(cfg), other: newTransport(cfg)}
+	if cfg.unusable != nil {
+		transport = unusable{cfg.unusable}
+	}
 	if cfg.WrapTransport != nil {
 		transport = cfg.WrapTransport(transport)
 	}
@@ -35,7 +38,7 @@ func newCore(cfg Config) (*minio.Core, error) {
 		Region:       cfg.Region,
 		BucketLookup: lookups[cfg.Addressing],
 		MaxRetries:   1,
-		Transport: exchangeTransport{&aws.Transport{
+		Transport: exchangeTransport{unsigned: cfg.unsigned, requesterPays: cfg.requesterPays, next: &aws.Transport{
 			Base: transport, Credentials: creds, Renewable: cfg.Keys.ID == "", Path: strings.TrimSuffix(endpoint.Path, "/"), Region: cfg.Region,
 		}},
 	})

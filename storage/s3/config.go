@@ -2,8 +2,10 @@ package s3
 
 import (
 	"cmp"
+	"context"
 	"crypto/x509"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -46,9 +48,15 @@ type Config struct {
 	Reserved func(name string) bool
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
-	// proxy and find are set by WithSettings.
-	proxy httpproxy.Config
-	find  aws.Finder
+	// proxy, find and profiles are set by WithSettings.
+	proxy    httpproxy.Config
+	find     aws.Finder
+	profiles map[string]aws.Profile
+	// dial, unsigned and requesterPays are those of an [Account].
+	dial                    func(ctx context.Context, address string) (net.Conn, error)
+	unsigned, requesterPays bool
+	// unusable, when not nil, is the error of every request.
+	unusable error
 }
 
 // Addressing is a way to name the bucket in a request.
@@ -95,7 +103,7 @@ func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, er
 	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
 	c.Region = cmp.Or(c.Region, settings.Region)
 	c.Addressing = cmp.Or(c.Addressing, Addressing(settings.Addressing))
-	c.proxy, c.find = settings.Proxy, find
+	c.proxy, c.find, c.profiles = settings.Proxy, find, settings.Profiles
 	if c.RootCAs == nil && settings.CABundle != nil {
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM(settings.CABundle) {

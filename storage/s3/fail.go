@@ -13,6 +13,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/s3/answers"
 	"godwit/storage/s3/aws"
+	"godwit/transfer/errcode"
 )
 
 // fail turns what minio-go returned into a storage error. It must see err as
@@ -28,6 +29,9 @@ func (t *exchange) fail(op, name string, n answers.RequestKind, err error) error
 				kind = storage.ErrUnavailable
 			}
 			return &storage.Error{Op: op, Name: name, Kind: kind, Err: missing}
+		}
+		if refusal := (*errcode.Error)(nil); errors.As(cause, &refusal) && refusal.Code == errcode.Egress {
+			return &storage.Error{Op: op, Name: name, Kind: storage.ErrDenied, Err: refusal}
 		}
 		if wrong := configError(cause); wrong != nil {
 			return &storage.Error{Op: op, Name: name, Kind: storage.ErrInvalid, Err: wrong}

@@ -58,12 +58,16 @@ func (s *Objects) At(site string) storage.ObjectStore {
 
 // Unusable returns a store whose requests all fail because of err, an error in the settings.
 func Unusable(pool *storage.BufferPool, err error) *Objects {
-	err = fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err)
+	return failing(pool, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
+}
+
+// Failing returns a store like s whose requests all fail with err.
+func (s *Objects) Failing(err error) *Objects { return failing(s.pool, err) }
+
+func failing(pool *storage.BufferPool, err error) *Objects {
 	objects, openErr := OpenObjects(Config{
 		Pool: pool, Keys: Keys{ID: "none", Secret: "none"},
-		WrapTransport: func(http.RoundTripper) http.RoundTripper {
-			return unusable{&storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}}
-		},
+		unusable: &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err},
 	})
 	if openErr != nil {
 		panic(openErr) // a bug of this package: nothing of it comes from outside

@@ -38,15 +38,19 @@ const (
 // contexts, because it depends on the operation.
 func newTransport(cfg Config) *http.Transport {
 	var proxy func(*http.Request) (*url.URL, error)
-	if aws.IsAWS(cfg.Endpoint) {
+	if aws.IsAWS(cfg.Endpoint) && cfg.dial == nil {
 		choose := cfg.proxy.ProxyFunc()
 		proxy = func(r *http.Request) (*url.URL, error) { return choose(r.URL) }
 	}
 	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: dialTimeout}
+	dial := cfg.dial
+	if dial == nil {
+		dial = func(ctx context.Context, addr string) (net.Conn, error) { return dialer.DialContext(ctx, "tcp", addr) }
+	}
 	return &http.Transport{
 		Proxy: proxy,
-		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			c, err := dialer.DialContext(ctx, network, addr)
+		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
+			c, err := dial(ctx, addr)
 			if err != nil {
 				return nil, err
 			}
@@ -197,14 +201,20 @@ func (t *exchange) reader() io.ReadCloser {
 }
 
 // exchangeTransport applies exchanges to requests.
-type exchangeTransport struct{ next *aws.Transport }
+type exchangeTransport struct {
+	next                    *aws.Transport
+	unsigned, requesterPays bool
+}
 
 func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	if rt.requesterPays {
+		req.Header.Set("X-Amz-Request-Payer", "requester")
+	}
 	t, _ := req.Context().Value(exchangeKey{}).(*exchange)
 	if t == nil {
-		return rt.next.Send(req, "", false)
+		return rt.next.Send(req, "", rt.requesterPays)
 	}
-	req = req.Clone(req.Context())
 	for k, v := range t.header {
 		req.Header[k] = v
 	}
@@ -222,11 +232,14 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		}
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	}
-	if t.unsigned = ""; req.Header.Get("Authorization") == "" {
+	switch t.unsigned = ""; {
+	case rt.unsigned:
+		t.unsigned = "the request was not signed; a remote with an access key signs its requests"
+	case req.Header.Get("Authorization") == "":
 		t.unsigned = "no credentials were found in the AWS settings"
 	}
 	start := time.Now()
-	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0 || t.query != "")
+	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0 || t.query != "" || rt.requesterPays)
 	if err == nil && t.query != "" {
 		resp.Body = http.MaxBytesReader(nil, resp.Body, maxListing)
 	}

@@ -107,6 +107,7 @@ const (
 	RemoteInUse    Code = "remote.in_use"
 	RemoteOutside  Code = "remote.outside"
 	RemoteReadOnly Code = "remote.read_only"
+	RemoteRenewed  Code = "remote.renewed"
 	RemoteSecret   Code = "remote.secret"
 
 	Egress         Code = "egress.denied"

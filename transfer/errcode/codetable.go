@@ -100,6 +100,7 @@ var codeTable = [...]Info{
 	{RemoteInUse, Refused, "CONFLICT", exitConflict, 409, "Wait for the transfers or cancel them. With --force the remote is removed, and they fail."},
 	{RemoteOutside, Permanent, "FORBIDDEN", exitDenied, 403, "Name a path below the root of the remote. If the remote was changed, restore it or create a new transfer."},
 	{RemoteReadOnly, Permanent, "FORBIDDEN", exitDenied, 403, "Choose another destination, or allow writing with 'godwit remote set NAME --read-only=false'."},
+	{RemoteRenewed, Transient, "UNAUTHORIZED", exitDenied, 503, "Wait: the transfer continues with the new credentials of the remote."},
 	{RemoteSecret, Permanent, "FORBIDDEN", exitDenied, 403, "Start the node with its previous secrets key, or run 'godwit remote set NAME --secret-file FILE'."},
 	{NodeUnreachable, Transient, "SERVER_UNREACHABLE", exitUnreachable, 503, "Try again a little later, or check that the node runs: the one that answers cannot reach it."},
 

@@ -31,6 +31,24 @@ type S3 struct {
 	RequesterPays bool
 }
 
+// HasOwnServer reports whether the settings select the server.
+func (s S3) HasOwnServer() bool { return s.Endpoint != "" || s.Profile != "" }
+
+// Qualify returns a text that identifies the object at a URL among those of all servers. For the
+// default server that is the URL; otherwise the server follows on a second line.
+func (s S3) Qualify(url string) string {
+	switch {
+	case s.Endpoint != "":
+		return url + "\n" + s.Endpoint
+	case s.Profile != "":
+		return url + "\nprofile " + s.Profile
+	}
+	return url
+}
+
+// SameServer reports whether two settings select the same server.
+func (s S3) SameServer(other S3) bool { return s.Qualify("") == other.Qualify("") }
+
 // IsZero reports whether the account selects nothing.
 func (a Account) IsZero() bool { return a == Account{} }
 
@@ -41,6 +59,15 @@ func (a Account) Identity() string {
 		return ""
 	}
 	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
+}
+
+// Follow returns the account for a URL that takes the place of, or is named by, the URL of a. An
+// account does not follow to another server.
+func (a Account) Follow(from, to string) Account {
+	if locator.OriginOf(from) == locator.OriginOf(to) || locator.SchemeOf(from).HasBuckets() && locator.SchemeOf(to).HasBuckets() {
+		return a
+	}
+	return Account{}
 }
 
 // Normalize checks the account of a canonical URL and returns its canonical form. Field is named in
@@ -86,4 +113,9 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 	}
 	s.Endpoint = strings.TrimRight(endpoint, "/")
 	return s, e
+}
+
+// NoProfiles returns the error with which a service refuses a profile.
+func NoProfiles(field string) *errcode.Error {
+	return errcode.Invalid(errcode.Field, field, "a service does not use the AWS profiles of its host; create a remote with an access key")
 }

@@ -215,8 +215,8 @@ func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
 	switch {
 	case r.SecretErr != nil:
 		e.Code, e.Message = errcode.RemoteSecret, r.SecretErr.Message
-	case a.S3.Endpoint != r.S3.Endpoint || a.S3.Profile != r.S3.Profile:
-		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" has another endpoint or profile than when the transfer was created"
+	case !a.S3.SameServer(r.S3):
+		e.Code, e.Message = errcode.RemoteOutside, "remote "+r.Name+" is at another S3 server than when the transfer was created"
 	case !r.Contains(url):
 		e.Code, e.Message = errcode.RemoteOutside, "the URL is not below "+locator.ShownLocation(r.Root)+", the root of remote "+r.Name
 	case write && r.ReadOnly:

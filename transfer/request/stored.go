@@ -29,7 +29,7 @@ func checkStoredSource(s *Spec) *errcode.Error {
 		return nil
 	}
 	switch {
-	case s.Source == s.Destination && s.SourceAccount.S3.Endpoint == s.DestinationAccount.S3.Endpoint && s.SourceAccount.S3.Profile == s.DestinationAccount.S3.Profile:
+	case s.Source == s.Destination && s.SourceAccount.S3.SameServer(s.DestinationAccount.S3):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
 	case s.Method != "" && s.Method != "GET":
 		return errcode.Invalid(errcode.Method, "method", "a method belongs to http:// and https:// URLs")

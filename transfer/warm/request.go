@@ -48,6 +48,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	if locator.SchemeOf(i.URL).IsLocal() && locator.SchemeOf(s.Spec.Download.Source).IsRemote() {
 		return d, invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
+	d.SourceAccount = d.SourceAccount.Follow(s.Spec.Download.Source, i.URL)
 	d.Headers = s.headers(i.URL)
 	if slices.ContainsFunc(i.Headers, remote.Header.IsAuthorization) { // the item's login takes precedence
 		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), remote.Header.IsAuthorization)

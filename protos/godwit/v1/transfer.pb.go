@@ -2955,6 +2955,8 @@ type ListTransfersRequest struct {
 	NeedsAttention bool `protobuf:"varint,13,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
 	// Only those that do for an error of this code.
 	AttentionCode string `protobuf:"bytes,14,opt,name=attention_code,json=attentionCode,proto3" json:"attention_code,omitempty"`
+	// The S3 server of destination, if it is not that of the node: its endpoint or profile.
+	DestinationS3 *S3Settings `protobuf:"bytes,30,opt,name=destination_s3,json=destinationS3,proto3" json:"destination_s3,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3085,6 +3087,13 @@ func (x *ListTransfersRequest) GetAttentionCode() string {
 		return x.AttentionCode
 	}
 	return ""
+}
+
+func (x *ListTransfersRequest) GetDestinationS3() *S3Settings {
+	if x != nil {
+		return x.DestinationS3
+	}
+	return nil
 }
 
 type ListTransfersResponse struct {
@@ -5024,7 +5033,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\btransfer\x18\x01 \x01(\v2\x13.godwit.v1.TransferR\btransfer\x12&\n" +
 	"\x05error\x18\x02 \x01(\v2\x10.godwit.v1.ErrorR\x05error\"$\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xf8\x04\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xb6\x05\n" +
 	"\x14ListTransfersRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -5041,7 +5050,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\border_by\x18\v \x01(\tR\aorderBy\x12\x16\n" +
 	"\x06search\x18\f \x01(\tR\x06search\x12'\n" +
 	"\x0fneeds_attention\x18\r \x01(\bR\x0eneedsAttention\x12%\n" +
-	"\x0eattention_code\x18\x0e \x01(\tR\rattentionCode\x1a9\n" +
+	"\x0eattention_code\x18\x0e \x01(\tR\rattentionCode\x12<\n" +
+	"\x0edestination_s3\x18\x1e \x01(\v2\x15.godwit.v1.S3SettingsR\rdestinationS3\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"r\n" +
@@ -5358,75 +5368,76 @@ var file_godwit_v1_transfer_proto_depIdxs = []int32{
 	1,   // 58: godwit.v1.ListTransfersRequest.statuses:type_name -> godwit.v1.Transfer.Status
 	64,  // 59: godwit.v1.ListTransfersRequest.labels:type_name -> godwit.v1.ListTransfersRequest.LabelsEntry
 	0,   // 60: godwit.v1.ListTransfersRequest.direction:type_name -> godwit.v1.Transfer.Direction
-	8,   // 61: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
-	65,  // 62: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
-	66,  // 63: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
-	22,  // 64: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
-	4,   // 65: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
-	5,   // 66: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
-	22,  // 67: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
-	9,   // 68: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
-	68,  // 69: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
-	7,   // 70: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
-	34,  // 71: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
-	67,  // 72: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
-	8,   // 73: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
-	24,  // 74: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
-	69,  // 75: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
-	68,  // 76: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
-	8,   // 77: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
-	26,  // 78: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
-	8,   // 79: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
-	8,   // 80: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
-	8,   // 81: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
-	27,  // 82: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
-	29,  // 83: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
-	30,  // 84: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
-	33,  // 85: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
-	34,  // 86: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
-	36,  // 87: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
-	38,  // 88: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
-	39,  // 89: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
-	40,  // 90: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
-	41,  // 91: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
-	42,  // 92: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
-	43,  // 93: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
-	44,  // 94: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
-	47,  // 95: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
-	45,  // 96: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
-	49,  // 97: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
-	51,  // 98: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
-	53,  // 99: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
-	55,  // 100: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
-	57,  // 101: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
-	59,  // 102: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
-	61,  // 103: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
-	8,   // 104: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
-	31,  // 105: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
-	8,   // 106: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
-	35,  // 107: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
-	37,  // 108: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
-	8,   // 109: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
-	8,   // 110: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
-	8,   // 111: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
-	8,   // 112: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
-	8,   // 113: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
-	8,   // 114: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
-	8,   // 115: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
-	48,  // 116: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
-	46,  // 117: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
-	50,  // 118: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
-	52,  // 119: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
-	54,  // 120: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
-	56,  // 121: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
-	58,  // 122: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
-	60,  // 123: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
-	62,  // 124: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
-	104, // [104:125] is the sub-list for method output_type
-	83,  // [83:104] is the sub-list for method input_type
-	83,  // [83:83] is the sub-list for extension type_name
-	83,  // [83:83] is the sub-list for extension extendee
-	0,   // [0:83] is the sub-list for field type_name
+	21,  // 61: godwit.v1.ListTransfersRequest.destination_s3:type_name -> godwit.v1.S3Settings
+	8,   // 62: godwit.v1.ListTransfersResponse.transfers:type_name -> godwit.v1.Transfer
+	65,  // 63: godwit.v1.Summary.transfers:type_name -> godwit.v1.Summary.TransfersEntry
+	66,  // 64: godwit.v1.Summary.attention_codes:type_name -> godwit.v1.Summary.AttentionCodesEntry
+	22,  // 65: godwit.v1.UpdateTransferRequest.headers:type_name -> godwit.v1.Header
+	4,   // 66: godwit.v1.UpdateTransferRequest.priority:type_name -> godwit.v1.PriorityClass.Priority
+	5,   // 67: godwit.v1.UpdateTransferRequest.cost_policy:type_name -> godwit.v1.CostClass.CostPolicy
+	22,  // 68: godwit.v1.UpdateTransferRequest.append_headers:type_name -> godwit.v1.Header
+	9,   // 69: godwit.v1.UpdateTransferRequest.network:type_name -> godwit.v1.Network
+	68,  // 70: godwit.v1.UpdateTransferRequest.start_time:type_name -> google.protobuf.Timestamp
+	7,   // 71: godwit.v1.BulkTransfersRequest.action:type_name -> godwit.v1.BulkTransfersRequest.Action
+	34,  // 72: godwit.v1.BulkTransfersRequest.filter:type_name -> godwit.v1.ListTransfersRequest
+	67,  // 73: godwit.v1.BulkTransfersResponse.refused:type_name -> godwit.v1.BulkTransfersResponse.RefusedEntry
+	8,   // 74: godwit.v1.WatchTransfersResponse.transfer:type_name -> godwit.v1.Transfer
+	24,  // 75: godwit.v1.WatchTransfersResponse.added_ranges:type_name -> godwit.v1.Range
+	69,  // 76: godwit.v1.LinkContentRequest.ttl:type_name -> google.protobuf.Duration
+	68,  // 77: godwit.v1.LinkContentResponse.expire_time:type_name -> google.protobuf.Timestamp
+	8,   // 78: godwit.v1.InspectSourceRequest.transfer:type_name -> godwit.v1.Transfer
+	26,  // 79: godwit.v1.InspectSourceResponse.response:type_name -> godwit.v1.Response
+	8,   // 80: godwit.v1.FindResultRequest.transfer:type_name -> godwit.v1.Transfer
+	8,   // 81: godwit.v1.FindResultResponse.transfer:type_name -> godwit.v1.Transfer
+	8,   // 82: godwit.v1.ExplainTransferResponse.transfer:type_name -> godwit.v1.Transfer
+	27,  // 83: godwit.v1.BulkTransfersResponse.RefusedEntry.value:type_name -> godwit.v1.Error
+	29,  // 84: godwit.v1.TransferService.CreateTransfer:input_type -> godwit.v1.CreateTransferRequest
+	30,  // 85: godwit.v1.TransferService.CreateTransfers:input_type -> godwit.v1.CreateTransfersRequest
+	33,  // 86: godwit.v1.TransferService.GetTransfer:input_type -> godwit.v1.GetTransferRequest
+	34,  // 87: godwit.v1.TransferService.ListTransfers:input_type -> godwit.v1.ListTransfersRequest
+	36,  // 88: godwit.v1.TransferService.GetSummary:input_type -> godwit.v1.GetSummaryRequest
+	38,  // 89: godwit.v1.TransferService.UpdateTransfer:input_type -> godwit.v1.UpdateTransferRequest
+	39,  // 90: godwit.v1.TransferService.StartTransfer:input_type -> godwit.v1.StartTransferRequest
+	40,  // 91: godwit.v1.TransferService.PauseTransfer:input_type -> godwit.v1.PauseTransferRequest
+	41,  // 92: godwit.v1.TransferService.ResumeTransfer:input_type -> godwit.v1.ResumeTransferRequest
+	42,  // 93: godwit.v1.TransferService.CancelTransfer:input_type -> godwit.v1.CancelTransferRequest
+	43,  // 94: godwit.v1.TransferService.RetryTransfer:input_type -> godwit.v1.RetryTransferRequest
+	44,  // 95: godwit.v1.TransferService.AcknowledgeTransfer:input_type -> godwit.v1.AcknowledgeTransferRequest
+	47,  // 96: godwit.v1.TransferService.BulkTransfers:input_type -> godwit.v1.BulkTransfersRequest
+	45,  // 97: godwit.v1.TransferService.DeleteTransfer:input_type -> godwit.v1.DeleteTransferRequest
+	49,  // 98: godwit.v1.TransferService.WatchTransfers:input_type -> godwit.v1.WatchTransfersRequest
+	51,  // 99: godwit.v1.TransferService.SpoolSource:input_type -> godwit.v1.SpoolSourceRequest
+	53,  // 100: godwit.v1.TransferService.ReadTransfer:input_type -> godwit.v1.ReadTransferRequest
+	55,  // 101: godwit.v1.TransferService.LinkContent:input_type -> godwit.v1.LinkContentRequest
+	57,  // 102: godwit.v1.TransferService.InspectSource:input_type -> godwit.v1.InspectSourceRequest
+	59,  // 103: godwit.v1.TransferService.FindResult:input_type -> godwit.v1.FindResultRequest
+	61,  // 104: godwit.v1.TransferService.ExplainTransfer:input_type -> godwit.v1.ExplainTransferRequest
+	8,   // 105: godwit.v1.TransferService.CreateTransfer:output_type -> godwit.v1.Transfer
+	31,  // 106: godwit.v1.TransferService.CreateTransfers:output_type -> godwit.v1.CreateTransfersResponse
+	8,   // 107: godwit.v1.TransferService.GetTransfer:output_type -> godwit.v1.Transfer
+	35,  // 108: godwit.v1.TransferService.ListTransfers:output_type -> godwit.v1.ListTransfersResponse
+	37,  // 109: godwit.v1.TransferService.GetSummary:output_type -> godwit.v1.Summary
+	8,   // 110: godwit.v1.TransferService.UpdateTransfer:output_type -> godwit.v1.Transfer
+	8,   // 111: godwit.v1.TransferService.StartTransfer:output_type -> godwit.v1.Transfer
+	8,   // 112: godwit.v1.TransferService.PauseTransfer:output_type -> godwit.v1.Transfer
+	8,   // 113: godwit.v1.TransferService.ResumeTransfer:output_type -> godwit.v1.Transfer
+	8,   // 114: godwit.v1.TransferService.CancelTransfer:output_type -> godwit.v1.Transfer
+	8,   // 115: godwit.v1.TransferService.RetryTransfer:output_type -> godwit.v1.Transfer
+	8,   // 116: godwit.v1.TransferService.AcknowledgeTransfer:output_type -> godwit.v1.Transfer
+	48,  // 117: godwit.v1.TransferService.BulkTransfers:output_type -> godwit.v1.BulkTransfersResponse
+	46,  // 118: godwit.v1.TransferService.DeleteTransfer:output_type -> godwit.v1.DeleteTransferResponse
+	50,  // 119: godwit.v1.TransferService.WatchTransfers:output_type -> godwit.v1.WatchTransfersResponse
+	52,  // 120: godwit.v1.TransferService.SpoolSource:output_type -> godwit.v1.SpoolSourceResponse
+	54,  // 121: godwit.v1.TransferService.ReadTransfer:output_type -> godwit.v1.ReadTransferResponse
+	56,  // 122: godwit.v1.TransferService.LinkContent:output_type -> godwit.v1.LinkContentResponse
+	58,  // 123: godwit.v1.TransferService.InspectSource:output_type -> godwit.v1.InspectSourceResponse
+	60,  // 124: godwit.v1.TransferService.FindResult:output_type -> godwit.v1.FindResultResponse
+	62,  // 125: godwit.v1.TransferService.ExplainTransfer:output_type -> godwit.v1.ExplainTransferResponse
+	105, // [105:126] is the sub-list for method output_type
+	84,  // [84:105] is the sub-list for method input_type
+	84,  // [84:84] is the sub-list for extension type_name
+	84,  // [84:84] is the sub-list for extension extendee
+	0,   // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_transfer_proto_init() }

@@ -31,7 +31,12 @@ const (
 )
 
 // Server is the S3 server for which credentials are needed.
-type Server struct{ Endpoint, Region string }
+type Server struct {
+	Endpoint, Region string
+	// Profile, if set, is the only source of the credentials: it takes precedence over the keys in
+	// the environment, as the option --profile of the AWS command line does.
+	Profile string
+}
 
 // Credentials sign requests. The zero value means that none are configured.
 type Credentials struct {
@@ -71,7 +76,7 @@ func Find(ctx context.Context, server Server) (Credentials, error) {
 
 // selectProvider returns the source of credentials that the settings name, or nil.
 func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider, error) {
-	p, err := loadProfile()
+	p, err := loadProfile(server.Profile)
 	if err != nil {
 		return nil, err
 	}
@@ -82,13 +87,14 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 	// The keys in the environment take precedence, unless they are only the way to the profile's role.
 	roleFromEnvironment := p.get("credential_source") == "Environment"
 	switch keys := env.Credentials; {
+	case server.Profile != "" && !roleFromEnvironment:
 	case keys.HasKeys() && !roleFromEnvironment:
 		return sdk.CredentialsProviderFunc(func(context.Context) (sdk.Credentials, error) { return keys, nil }), nil
 	case !keys.HasKeys() && (roleFromEnvironment || os.Getenv("AWS_ACCESS_KEY_ID") != ""):
 		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must both be set")
 	}
 	options := loadOptions(p, server)
-	if roleFromEnvironment {
+	if roleFromEnvironment || server.Profile != "" {
 		options = append(options, config.WithSharedConfigProfile(p.name))
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, options...)

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
@@ -26,20 +27,56 @@ type Settings struct {
 	Proxy httpproxy.Config
 	// Identity differs between settings that may lead to different credentials. It holds no secret.
 	Identity string
+	// Profiles are all profiles of the AWS files, by name.
+	Profiles map[string]Profile
+}
+
+// Profile has the settings of a profile that is chosen by name. They take precedence over the
+// variables AWS_*, which describe the default server.
+type Profile struct {
+	Endpoint, Region, Addressing string
+	// CABundle is an absolute path, or "".
+	CABundle string
+}
+
+// settings returns the settings of a profile that is chosen by name.
+func (p profile) settings() Profile {
+	s := Profile{
+		Region:     cmp.Or(p.get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+		Addressing: nested(p.sections, "s3", "addressing_style"),
+	}
+	inVariables, inFile := p.endpoints()
+	s.Endpoint = cmp.Or(inFile, inVariables)
+	if path := p.get("ca_bundle"); path != "" {
+		s.CABundle, _ = filepath.Abs(path) // without a current folder the certificates of the system apply
+	}
+	return s
+}
+
+// all returns the settings of all profiles in the files of p.
+func (p profile) all() map[string]Profile {
+	all := map[string]Profile{}
+	for _, section := range slices.Concat(p.credentials.SectionStrings(), p.config.SectionStrings()) {
+		if named := p.named(strings.TrimPrefix(section, "profile ")); len(named.sections) > 0 && section != ini.DefaultSection {
+			all[named.name] = named.settings()
+		}
+	}
+	return all
 }
 
 // LoadSettings reads the environment and the AWS files. It runs no program and sends no request.
 func LoadSettings() (Settings, error) {
-	p, err := loadProfile()
+	p, err := loadProfile("")
 	if err != nil {
 		return Settings{}, err
 	}
 	s := Settings{
-		Endpoint:   p.endpoint(),
+		Endpoint:   cmp.Or(p.endpoints()),
 		Region:     cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), p.get("region")),
 		Addressing: nested(p.sections, "s3", "addressing_style"),
 		Proxy:      *httpproxy.FromEnvironment(),
 		Identity:   p.name,
+		Profiles:   p.all(),
 	}
 	for _, name := range []string{
 		"HOME", "AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_ROLE_ARN",
@@ -62,37 +99,44 @@ func LoadSettings() (Settings, error) {
 // empty one.
 type profile struct {
 	name string
-	// config is the whole file, for the sections that a profile names; sections are
-	// those of the profile, the one that counts most first.
-	config   *ini.File
-	sections []*ini.Section
+	// config and credentials are the whole files; sections are those of the profile, in order of
+	// precedence.
+	config, credentials *ini.File
+	sections            []*ini.Section
 }
 
-// loadProfile reads the profile that AWS_PROFILE names. One that does not exist is an
-// error only where credentials must come from it.
-func loadProfile() (profile, error) {
-	chosen := cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"))
-	p := profile{name: cmp.Or(chosen, "default")}
-	credentials, err := loadFile(credentialsFile())
-	if err != nil {
+// loadProfile reads the profile with a name, or else the profile that AWS_PROFILE names. A missing
+// profile is an error only where credentials must come from it.
+func loadProfile(name string) (p profile, err error) {
+	if p.credentials, err = loadFile(credentialsFile()); err != nil {
 		return profile{}, err
 	}
 	if p.config, err = loadFile(configFile()); err != nil {
 		return profile{}, err
 	}
-	section, err := credentials.GetSection(p.name)
-	if err == nil {
-		p.sections = append(p.sections, section)
-	}
-	for _, name := range []string{"profile " + p.name, p.name} {
-		if section, err = p.config.GetSection(name); err == nil && (name != p.name || name == "default") {
-			p.sections = append(p.sections, section)
-		}
-	}
-	if len(p.sections) == 0 && chosen != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "" {
+	chosen := cmp.Or(os.Getenv("AWS_PROFILE"), os.Getenv("AWS_DEFAULT_PROFILE"))
+	switch p = p.named(cmp.Or(name, chosen, "default")); {
+	case len(p.sections) > 0:
+	case name != "":
+		return profile{}, fmt.Errorf("there is no profile %q in the AWS files", name)
+	case chosen != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "":
 		return profile{}, fmt.Errorf("AWS_PROFILE names %q, and there is no such profile in the AWS files", chosen)
 	}
 	return p, nil
+}
+
+// named returns another profile of the same files. It has no sections if it does not exist.
+func (p profile) named(name string) profile {
+	p.name, p.sections = name, nil
+	if section, err := p.credentials.GetSection(name); err == nil {
+		p.sections = append(p.sections, section)
+	}
+	for _, heading := range []string{"profile " + name, name} {
+		if section, err := p.config.GetSection(heading); err == nil && (heading != name || name == "default") {
+			p.sections = append(p.sections, section)
+		}
+	}
+	return p
 }
 
 func configFile() string      { return filePath("AWS_CONFIG_FILE", "config") }
@@ -147,11 +191,12 @@ func nested(sections []*ini.Section, key, name string) string {
 	return ""
 }
 
-// endpoint returns the URL of the S3 server, or "". The setting for the service takes precedence over
-// the general one, and a variable over a file ("Service-specific endpoints", AWS SDKs Reference Guide).
-func (p profile) endpoint() string {
+// endpoints returns the URL of the S3 server in the variables and in the profile, "" for none. The
+// setting for the service takes precedence over the general setting ("Service-specific endpoints",
+// AWS SDKs Reference Guide).
+func (p profile) endpoints() (inVariables, inFile string) {
 	if strings.EqualFold(cmp.Or(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), p.get("ignore_configured_endpoint_urls")), "true") {
-		return ""
+		return "", ""
 	}
 	special := ""
 	if name := p.get("services"); name != "" {
@@ -159,5 +204,5 @@ func (p profile) endpoint() string {
 			special = nested([]*ini.Section{section}, "s3", "endpoint_url")
 		}
 	}
-	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), special, p.get("endpoint_url"))
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")), cmp.Or(special, p.get("endpoint_url"))
 }

@@ -73,7 +73,7 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 // use have expired or were replaced, or there were none and that has been a problem for a while.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
-		return strings.HasPrefix(code, CodeExpired) || code == "InvalidAccessKeyId" && t.Renewable
+		return strings.HasPrefix(code, CodeExpired) || t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
 	}
 	now := time.Now()
 	t.firstRefused.CompareAndSwap(nil, &now)

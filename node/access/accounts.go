@@ -1,0 +1,73 @@
+package access
+
+import (
+	"godwit/internal/network"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// CheckRemote checks a normalized remote. Each use of the remote is checked again.
+func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
+	e := r.CheckAccount(m.Account(), "")
+	switch {
+	case e != nil:
+	case !locator.SchemeOf(m.Root).IsStore():
+		e = r.checkFar("url", m.Root)
+	case m.Root != locator.ObjectURL(""):
+		e = r.checkNear(locator.BelowURL(m.Root, "file"), "url", "uses")
+	}
+	if e == nil {
+		e = network.Check(remote.Network{Authorities: m.Authorities})
+	}
+	if e != nil {
+		e.Op = "change remote"
+	}
+	return e
+}
+
+// CheckAccount checks a normalized account. Parent is the path of its message, for errors.
+func (r Rules) CheckAccount(a remote.Account, parent string) *errcode.Error {
+	switch {
+	case a.S3.Profile != "" && !r.Personal:
+		return remote.NoProfiles(parent + "s3.profile")
+	case a.S3.Endpoint == "":
+		return nil
+	}
+	if err := r.Policy.CheckURL(a.S3.Endpoint); err != nil {
+		return &errcode.Error{
+			Code: errcode.Egress, Op: "create transfer", Field: parent + "s3.endpoint", Subject: a.S3.Endpoint, Err: err,
+			Message: "this node does not connect to that address",
+		}
+	}
+	return nil
+}
+
+// checkAccounts checks both accounts of a transfer, and refuses options that would lead the login of
+// a remote elsewhere.
+func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
+	if e := r.CheckAccount(spec.SourceAccount, "source."); e != nil {
+		return e
+	}
+	if e := r.CheckAccount(spec.DestinationAccount, "destination."); e != nil {
+		return e
+	}
+	server, source := spec.SourceAccount, remote.Account{}
+	if spec.Direction == request.Upload {
+		server, source = spec.DestinationAccount, spec.SourceAccount
+	}
+	o := &spec.Outgoing
+	switch {
+	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == remote.ProtocolS3):
+		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
+	case !r.Personal && (reroutes(server, spec.Network) || reroutes(source, spec.SourceNetwork)):
+		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; leave out proxies, certificates and keys")
+	}
+	return nil
+}
+
+// reroutes reports whether network settings change how a remote is reached or verified.
+func reroutes(a remote.Account, n remote.Network) bool {
+	return a.Remote != "" && n != remote.Network{FirstByteTimeout: n.FirstByteTimeout}
+}

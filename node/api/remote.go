@@ -1,0 +1,127 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// Remotes keeps remotes. *remotes.Registry implements it.
+type Remotes interface {
+	backend.Remotes
+	Create(ctx context.Context, r remote.Remote) (remote.Remote, error)
+	Get(ctx context.Context, name string) (remote.Remote, error)
+	List(ctx context.Context, after string, limit int) (page []remote.Remote, more bool, err error)
+	Update(ctx context.Context, name string, set func(*remote.Remote), newSecret bool) (remote.Remote, error)
+	Delete(ctx context.Context, name string, force bool) error
+}
+
+var _ godwitv1connect.RemoteServiceHandler = (*service)(nil)
+
+var remoteKind = kind[remote.Remote, pb.Remote]{remote.CheckName, func(r remote.Remote) string { return r.Name }, translate.FromRemote}
+
+func (s *service) CreateRemote(ctx context.Context, req *connect.Request[pb.CreateRemoteRequest]) (*connect.Response[pb.Remote], error) {
+	wanted, e := translate.ToRemote(req.Msg.GetRemote())
+	if e != nil {
+		return nil, e
+	}
+	return remoteKind.call(ctx, wanted.Name, func(ctx context.Context, _ string) (remote.Remote, error) { return s.remotes.Create(ctx, wanted) })
+}
+
+func (s *service) GetRemote(ctx context.Context, req *connect.Request[pb.GetRemoteRequest]) (*connect.Response[pb.Remote], error) {
+	return remoteKind.call(ctx, req.Msg.GetName(), s.remotes.Get)
+}
+
+func (s *service) ListRemotes(ctx context.Context, req *connect.Request[pb.ListRemotesRequest]) (*connect.Response[pb.ListRemotesResponse], error) {
+	page, next, err := remoteKind.page(ctx, s.pages, req.Msg, s.remotes.List, func(remote.Remote) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&pb.ListRemotesResponse{Remotes: page, NextPageToken: next}), nil
+}
+
+func (s *service) UpdateRemote(ctx context.Context, req *connect.Request[pb.UpdateRemoteRequest]) (*connect.Response[pb.Remote], error) {
+	set, e := translate.ToRemoteChange(req.Msg)
+	if e != nil {
+		return nil, e
+	}
+	return remoteKind.call(ctx, req.Msg.GetRemote().GetName(), func(ctx context.Context, name string) (remote.Remote, error) {
+		return s.remotes.Update(ctx, name, set, slices.Contains(req.Msg.GetUpdateMask().GetPaths(), "secret"))
+	})
+}
+
+func (s *service) DeleteRemote(ctx context.Context, req *connect.Request[pb.DeleteRemoteRequest]) (*connect.Response[pb.DeleteRemoteResponse], error) {
+	return connect.NewResponse(&pb.DeleteRemoteResponse{}), remoteKind.remove(ctx, req.Msg.GetName(), func(ctx context.Context, name string) error {
+		return s.remotes.Delete(ctx, name, req.Msg.GetForce())
+	})
+}
+
+// resolveRemotes replaces a source or destination of the form NAME:PATH by its URL and account.
+// Parent is the path of the transfer in the request, for errors. The transfer may be nil.
+func (s *service) resolveRemotes(ctx context.Context, t *pb.Transfer, parent string) (e *errcode.Error) {
+	if t == nil {
+		return nil
+	}
+	if t.Source, e = s.resolveRemote(ctx, t.GetSource(), false, parent+"source.url"); e != nil {
+		return e
+	}
+	t.Destination, e = s.resolveRemote(ctx, t.GetDestination(), true, parent+"destination.url")
+	return e
+}
+
+// variables restores the braces that the expansion of NAME:PATH has escaped.
+var variables = strings.NewReplacer("%7B", "{", "%7D", "}")
+
+// resolveTemplate is resolveRemotes for the template of a task, whose paths may have variables.
+func (s *service) resolveTemplate(ctx context.Context, t *pb.Transfer) *errcode.Error {
+	source, destination := t.GetSource().GetUrl(), t.GetDestination().GetUrl()
+	e := s.resolveRemotes(ctx, t, "completionGroup.submit.transfer.")
+	if t.GetSource().GetUrl() != source {
+		t.Source.Url = variables.Replace(t.Source.Url)
+	}
+	if t.GetDestination().GetUrl() != destination {
+		t.Destination.Url = variables.Replace(t.Destination.Url)
+	}
+	return e
+}
+
+// resolveRemote returns an endpoint with the URL and the account that its remote gives it, or the
+// endpoint itself if it names no remote.
+func (s *service) resolveRemote(ctx context.Context, m *pb.Endpoint, write bool, field string) (*pb.Endpoint, *errcode.Error) {
+	name, _, short := remote.Cut(m.GetUrl())
+	if m.GetRemote() != "" {
+		name, short = m.GetRemote(), false
+	} else if !short {
+		return m, nil
+	}
+	var resolved *pb.Endpoint
+	e := remote.CheckName(name)
+	switch {
+	case e != nil:
+	case s.remotes == nil:
+		e = remote.NotFound(name)
+	default:
+		_, e = backend.Allowed(ctx, s.remotes, name, func(r *remote.Remote) (e *errcode.Error) {
+			resolved, e = translate.InRemote(m, r, write)
+			return e
+		})
+	}
+	switch {
+	case e == nil:
+		return resolved, nil
+	case e.Code == errcode.RemoteNotFound && short:
+		return m, nil // it is refused like any other invalid URL
+	}
+	named := *e
+	named.Field = field
+	return m, &named
+}

@@ -1,0 +1,128 @@
+package s3
+
+import (
+	"context"
+	"net"
+	"sync"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/s3"
+	"godwit/storage/s3/aws"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// Config says how a driver reaches the servers of accounts.
+type Config struct {
+	// Store has the settings of the service or the command.
+	Store *s3.Objects
+	// Remotes has the access keys of remotes.
+	Remotes backend.Remotes
+	// Personal means that the credentials and profiles of Store belong to whoever names an endpoint.
+	// Otherwise they are never used at such an endpoint, and Dial makes the connections to it.
+	Personal bool
+	Dial     func(ctx context.Context, address string) (net.Conn, error)
+}
+
+// Driver returns a driver that uses the server and the credentials of a location's account, and else
+// those of the configured store.
+func Driver(cfg Config) backend.Driver {
+	d := &driver{cfg: cfg, accounts: map[accountKey]*Backend{}}
+	configured := New(cfg.Store)
+	return func(at backend.Location) (backend.Backend, error) {
+		switch {
+		case !at.Account.IsZero():
+			return d.account(at)
+		case at.Site != "":
+			return New(d.site(at.Site)), nil
+		}
+		return configured, nil
+	}
+}
+
+// maxAccounts bounds the stores that a driver keeps for their connections.
+const maxAccounts = 256
+
+type driver struct {
+	cfg Config
+
+	mu       sync.Mutex
+	accounts map[accountKey]*Backend
+}
+
+// accountKey has all that distinguishes the stores of accounts.
+type accountKey struct {
+	account     remote.Account
+	site        string
+	authorities string
+	// hasKeys reports whether the remote has an access key.
+	hasKeys bool
+}
+
+func (d *driver) site(site string) *s3.Objects {
+	if site == "" {
+		return d.cfg.Store
+	}
+	return d.cfg.Store.At(site).(*s3.Objects)
+}
+
+func (d *driver) account(at backend.Location) (backend.Backend, error) {
+	key := accountKey{account: at.Account}
+	if at.Account.S3.Endpoint == "" {
+		key.site = at.Site
+	}
+	if r := at.Remote; r != nil {
+		key.account.S3, key.authorities, key.hasKeys = r.S3, r.Authorities, r.Secret.AccessKeyID != ""
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if known := d.accounts[key]; known != nil {
+		return known, nil
+	}
+	if len(d.accounts) >= maxAccounts {
+		clear(d.accounts)
+	}
+	store, err := d.open(key, at.Remote)
+	if err != nil {
+		store = d.cfg.Store.Failing(err)
+	}
+	d.accounts[key] = New(store)
+	return d.accounts[key], nil
+}
+
+func (d *driver) open(key accountKey, r *remote.Remote) (*s3.Objects, error) {
+	a := s3.Account{S3: key.account.S3, Authorities: key.authorities}
+	if key.hasKeys {
+		a.Find = d.keysOf(r.Name, r.Recipient())
+	}
+	if !d.cfg.Personal {
+		if a.Profile != "" {
+			return nil, remote.NoProfiles("")
+		}
+		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || a.Endpoint != "" && !key.hasKeys
+	}
+	return d.site(key.site).As(a)
+}
+
+// keyLifetime is how long the access key of a remote is used. It is read again after half of that
+// time, and as soon as the server refuses it.
+const keyLifetime = 10 * time.Second
+
+// keysOf returns a function that finds the current access key of a remote, as long as the key is
+// meant for the same server.
+func (d *driver) keysOf(name, recipient string) aws.Finder {
+	return func(ctx context.Context, _ aws.Server) (aws.Credentials, error) {
+		r, err := d.cfg.Remotes.Current(ctx, name)
+		switch {
+		case err != nil:
+			e := backend.AsError(err)
+			return aws.Credentials{}, &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
+		case r.Recipient() != recipient || r.Secret.AccessKeyID == "":
+			// The next attempt uses the remote as it is now, or reports why it cannot.
+			return aws.Credentials{}, &aws.CredentialsError{Message: "remote " + name + " was changed", Temporary: true}
+		}
+		s := r.Secret
+		return aws.Credentials{ID: s.AccessKeyID, Secret: s.SecretAccessKey, Session: s.SessionToken, Expires: time.Now().Add(keyLifetime)}, nil
+	}
+}

@@ -1,0 +1,104 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"path"
+
+	"godwit/storage/s3/aws"
+	"godwit/transfer/remote"
+)
+
+// Account has the settings in which one end of a transfer differs from a store.
+type Account struct {
+	remote.S3
+	// Find returns the account's own credentials. If Find is nil, those of the profile or of the store
+	// are used.
+	Find aws.Finder
+	// Authorities are PEM certificates that are trusted besides those of the store.
+	Authorities string
+	// Dial, when not nil, makes the connections to the account's own endpoint.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+}
+
+// As returns a new store with the settings of an account, and with those of s where the account has
+// none. A store that is unusable because of its settings can still be the base of an account with its
+// own endpoint and credentials.
+func (s *Objects) As(a Account) (*Objects, error) {
+	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
+	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
+		return s, nil
+	}
+	cfg.unusable, cfg.requesterPays, cfg.unsigned = nil, a.RequesterPays, a.Unsigned
+	if a.Profile != "" {
+		if err := cfg.useProfile(a.Profile); err != nil {
+			return nil, err
+		}
+	}
+	if a.Endpoint != "" {
+		cfg.useEndpoint(a.Endpoint, a.Dial)
+		if ownIdentity {
+			cfg.Region, cfg.Addressing = "", AddressAuto
+		}
+	}
+	cfg.Region, cfg.Addressing = cmp.Or(a.Region, cfg.Region), cmp.Or(Addressing(a.Addressing), cfg.Addressing)
+	switch {
+	case a.Unsigned:
+		cfg.Keys, cfg.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) { return aws.Credentials{}, nil }
+	case a.Find != nil:
+		cfg.Keys, cfg.find = Keys{}, a.Find
+	}
+	if a.Authorities != "" {
+		cfg.RootCAs = withAuthorities(cfg.RootCAs, a.Authorities)
+	}
+	return OpenObjects(cfg)
+}
+
+// useProfile replaces server and credentials by those of a profile in the AWS files.
+func (c *Config) useProfile(name string) error {
+	p, found := c.profiles[name]
+	if !found {
+		return fmt.Errorf("there is no profile %q in the AWS files", name)
+	}
+	c.Endpoint, c.Region, c.Addressing = p.Endpoint, p.Region, Addressing(p.Addressing)
+	if p.CABundle != "" {
+		bundle, err := os.ReadFile(p.CABundle)
+		if c.RootCAs = x509.NewCertPool(); err != nil || !c.RootCAs.AppendCertsFromPEM(bundle) {
+			return fmt.Errorf("the ca_bundle of profile %q has no readable certificate", name)
+		}
+	}
+	find := c.find
+	c.Keys, c.find = Keys{}, func(ctx context.Context, server aws.Server) (aws.Credentials, error) {
+		server.Profile = name
+		return find(ctx, server)
+	}
+	return nil
+}
+
+// useEndpoint replaces the server. The names of the state store stay reserved, because another
+// address may lead to the same server, and the path of an endpoint may begin with the bucket.
+func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string) (net.Conn, error)) {
+	c.Endpoint, c.dial = endpoint, dial
+	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {
+		reserved := c.Reserved
+		c.Reserved = func(name string) bool { return reserved(name) || reserved(path.Join("/", u.Path, name)[1:]) }
+	}
+}
+
+// withAuthorities returns a pool with more certificates. A nil pool is that of the system.
+func withAuthorities(pool *x509.CertPool, pem string) *x509.CertPool {
+	if pool != nil {
+		pool = pool.Clone()
+	} else if system, err := x509.SystemCertPool(); err == nil {
+		pool = system
+	} else {
+		pool = x509.NewCertPool()
+	}
+	pool.AppendCertsFromPEM([]byte(pem))
+	return pool
+}
