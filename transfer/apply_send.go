@@ -356,6 +356,7 @@ func (m *machine) redirectSending(url string) {
 	if origin && m.Spec.Outgoing.Protocol == remote.ProtocolAuto {
 		s.Protocol, s.Reason = "", ""
 	}
+	m.Spec.DestinationAccount = m.Spec.DestinationAccount.Follow(m.Spec.Destination, url)
 	m.Spec.Destination = m.Spec.TargetURL(url)
 	m.SourcesTried = 0
 }

@@ -117,6 +117,7 @@ func (m *machine) replaceSource(url string) {
 		m.redirectSending(url)
 		return
 	}
+	m.Spec.SourceAccount = m.Spec.SourceAccount.Follow(m.Spec.Source, url)
 	if m.Spec.Source = url; locator.SchemeOf(url).TakesHTTPOptions() {
 		m.Spec.Source, _, _ = strings.Cut(url, "#")
 	}

@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/nodes"
 	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/service"
 	"godwit/cmd/godwit/sets"
 	"godwit/cmd/godwit/transfers"
@@ -75,7 +76,7 @@ the same command, run again after any crash, goes on where it was.`,
 		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a),
+		create.NewGet(a), create.NewPut(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)

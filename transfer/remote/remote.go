@@ -172,7 +172,7 @@ func (r *Remote) Recipient() string {
 
 // Join returns the URL of a path below a root. The path is literal, not percent-encoded.
 func Join(root, path string) (string, *errcode.Error) {
-	if strings.HasPrefix(path, "/") && strings.HasSuffix(root, "/~/") {
+	if strings.HasPrefix(path, "/") && IsHome(root) {
 		// To scp and rclone it is an absolute path.
 		return "", errcode.Invalid(errcode.RemoteOutside, "", "the root of the remote is the home folder, so a path must not begin with a slash")
 	}
@@ -180,6 +180,15 @@ func Join(root, path string) (string, *errcode.Error) {
 		return "", errcode.Invalid(errcode.RemoteOutside, "", `a path in a remote must not contain ".."`)
 	}
 	return locator.BelowURL(root, path), nil
+}
+
+// IsHome reports whether a root is the folder in which an SFTP or FTP login begins.
+func IsHome(root string) bool {
+	scheme := locator.SchemeOf(root)
+	if scheme.SSH {
+		return root == locator.OriginOf(root)+"/~/"
+	}
+	return scheme.ServesFiles() && !scheme.OverHTTP() && root == locator.OriginOf(root)+"/"
 }
 
 // hasDotSegment reports whether a path has the segment "..", or might for a server that decodes
@@ -205,7 +214,8 @@ func (r *Remote) Contains(url string) bool {
 		return true
 	}
 	path, below := strings.CutPrefix(url, r.Root)
-	return below && !hasDotSegment(path)
+	absolute := IsHome(r.Root) && strings.HasPrefix(locator.DecodeEscapes(path), "/")
+	return below && !absolute && !hasDotSegment(path)
 }
 
 // Allow returns an error unless the remote, as it is now, may be used for a canonical URL of a

@@ -12,6 +12,7 @@ import (
 
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/remotes"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/locator"
@@ -32,6 +33,7 @@ type specFlags struct {
 	id                       string
 	method                   string
 	headers                  []string
+	places                   remotes.Places
 	network                  networkFlags
 	checksum, digest         string
 	priority, cost           string
@@ -82,6 +84,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVarP(&f.method, "method", "X", "", method)
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
 	f.network.add(cmd)
+	f.places.AddFlags(cmd)
 	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; of a download also sha512, sha384, sha1 or md5")
 	option.AddWord(cmd, &f.digest, "digest", "", "compute this digest of the content", "sha256")
 	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting transfers", "low", "default", "high")
@@ -100,9 +103,12 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 }
 
 // build makes the request for one source and destination.
-func (f *downloadFlags) build(source, destination string) (*pb.Transfer, error) {
+func (f *downloadFlags) build(source, destination *pb.Endpoint) (*pb.Transfer, error) {
 	t := f.common()
-	t.Source, t.Destination = &pb.Endpoint{Url: source}, &pb.Endpoint{Url: destination}
+	t.Source, t.Destination = source, destination
+	if err := f.places.ApplyFlags(source, destination); err != nil {
+		return nil, err
+	}
 	t.IfExists = existsPolicy(f.ifExists)
 	for _, m := range f.mirrors {
 		t.Mirrors = append(t.Mirrors, &pb.Endpoint{Url: m})
@@ -231,7 +237,7 @@ func setID(t *pb.Transfer) error {
 		return e
 	}
 	if t.GetId() == "" {
-		t.Id = request.DeriveID(source, destination.String())
+		t.Id = request.DeriveID(remotes.Identity(source, t.GetSource()), remotes.Identity(destination.String(), t.GetDestination()))
 	}
 	return nil
 }

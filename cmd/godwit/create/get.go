@@ -50,8 +50,9 @@ func NewGet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get URL... [DEST]",
 		Short: "Download files, and go on where it was when run again",
-		Long: `Download URL, which may be s3://bucket/key, to DEST: a path, file:///path, or
-s3://bucket/key. Without DEST, or with a folder, the name is the last segment of
+		Long: `Download URL, which may be s3://bucket/key or REMOTE:PATH, to DEST: a path,
+file:///path, s3://bucket/key, or REMOTE:PATH in S3 or in a local folder.
+Without DEST, or with a folder, the name is the last segment of
 the URL or, where that says nothing, what the server calls the file. Several URLs
 go to one folder.
 
@@ -106,6 +107,7 @@ func (g *getCommand) run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer g.unlockStdout()
+	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
 	all, err := g.localRequests(args)
 	if err != nil {
 		return err
@@ -172,7 +174,7 @@ func (g *getCommand) localRequests(args []string) ([]*downloadRequest, error) {
 	var all []*downloadRequest
 	for _, e := range entries {
 		var found []*downloadRequest
-		if isLocalMetalink(e.URL) {
+		if isLocalMetalink(e.URL) && !g.spec.places.Names(e.URL) {
 			found, err = g.readMetalink(e)
 		} else {
 			found, err = g.requests([]manifest.Entry{e})
@@ -198,9 +200,17 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	if locator.SchemeOf(g.out).HasHost() { // curl's -O, which has no value
 		args, g.out = append([]string{g.out}, args...), ""
 	}
+	typed := slices.Clone(args)
 	for i, arg := range args {
-		if locator.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, locator.Where(locator.Scheme.HasHost)) {
+		place, err := g.spec.places.Locate(arg)
+		switch {
+		case err != nil:
+			return nil, err
+		case place.GetRemote() != "":
+			args[i] = place.GetUrl() // its entry keeps NAME:PATH
+		case locator.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, locator.Where(locator.Scheme.HasHost)):
 			args[i] = address.Complete(arg)
+			typed[i] = args[i]
 		}
 	}
 	dest := g.out
@@ -208,7 +218,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		if dest != "" {
 			return nil, failure.Usagef("give the destination once: as DEST or with --out")
 		}
-		dest, args = args[n-1], args[:n-1]
+		dest, args = typed[n-1], args[:n-1]
 	}
 	switch dest {
 	case os.DevNull:
@@ -242,7 +252,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		if invalid != nil {
 			return nil, invalid
 		}
-		entries = append(entries, manifest.Entry{Line: i + 1, URL: arg, Dest: dest, Mirrors: g.spec.mirrors, Checksums: sums})
+		entries = append(entries, manifest.Entry{Line: i + 1, URL: typed[i], Dest: dest, Mirrors: g.spec.mirrors, Checksums: sums})
 	}
 	return entries, nil
 }

@@ -28,7 +28,7 @@ const (
 // Metalinks and checksum files, and names of files.
 func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all []*downloadRequest) ([]*downloadRequest, error) {
 	var err error
-	if isSource(g.input) {
+	if g.isStoredList() {
 		if all, err = g.fetchList(ctx, s); err != nil {
 			return nil, err
 		}
@@ -76,7 +76,7 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 		return ctx.Err()
 	}
 	folder, _ := path.Split(t.GetDestination().GetUrl())
-	t.Destination = &pb.Endpoint{Url: locator.BelowURL(folder, found.GetFileName())}
+	t.Destination.Url = locator.BelowURL(folder, found.GetFileName())
 	if !g.CustomID {
 		t.Id = ""
 	}
@@ -85,7 +85,14 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 
 // document reads a small file, or fetches it with the options of the template.
 func (g *getCommand) document(ctx context.Context, s *session.Session, place string, template *pb.Transfer) ([]byte, error) {
-	if !isSource(place) {
+	from, err := g.spec.places.Locate(place)
+	if err == nil {
+		err = g.spec.places.ApplyFlags(from, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !isSource(from.GetUrl()) {
 		content, err := os.ReadFile(place)
 		if err != nil {
 			return nil, failure.Unreadable(place, err)
@@ -93,8 +100,8 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 		return content, nil
 	}
 	template, original := proto.CloneOf(template), template.GetSource().GetUrl()
-	bare, userinfo := locator.CutLogin(place)
-	template.Source = &pb.Endpoint{Url: bare}
+	bare, userinfo := locator.CutLogin(from.GetUrl())
+	from.Url, template.Source = bare, from
 	g.spec.network.dropCredentials(template, original)
 	template.Headers = login.Add(template.GetHeaders(), userinfo)
 	template.Method, template.Body, template.BodySource, template.Mirrors, template.ExpectedSize = "", nil, nil, nil, nil
@@ -108,6 +115,9 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 // dropCredentials removes from a download that a document names the credentials that were given for
 // the server of the document.
 func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
+	if place, err := g.spec.places.Locate(document); err == nil {
+		document = place.GetUrl()
+	}
 	bare, _ := locator.CutLogin(document)
 	g.spec.network.dropCredentials(o.transfer, bare)
 	_, userinfo := locator.CutLogin(o.entry.URL)

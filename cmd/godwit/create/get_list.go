@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
@@ -19,6 +20,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 )
 
 // maxUnpackedList bounds a compressed list after decompression, in bytes.
@@ -58,7 +60,7 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	var saved []byte
 	var err error
 	switch {
-	case isSource(g.input):
+	case g.isStoredList():
 		return nil, nil
 	case g.input == "-":
 		saved, err = io.ReadAll(g.App.Stdin)
@@ -78,7 +80,11 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 // fetchList returns the downloads of a list on a server. Such a list cannot write outside the folder
 // of the command, read local files, or direct credentials to another server.
 func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*downloadRequest, error) {
-	template, err := g.spec.build(g.input, "file:///list")
+	input, err := g.spec.places.Locate(g.input)
+	if err != nil {
+		return nil, err
+	}
+	template, err := g.spec.build(input, &pb.Endpoint{Url: locator.FileURL("/list")})
 	if err != nil {
 		return nil, err
 	}
@@ -92,11 +98,12 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		if !locator.SchemeOf(e.URL).IsRemote() {
+		// A list in a remote may name the files of that remote.
+		if name, _, short := remote.Cut(e.URL); !locator.SchemeOf(e.URL).IsRemote() && (!short || name != input.GetRemote()) {
 			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
 		if e.Dest != "" || e.Dir != "" {
-			e.Dest, e.Dir = locator.SafePath(e.Dir+"/"+e.Dest, e.URL), ""
+			e.Dest, e.Dir = g.plainName(locator.SafePath(e.Dir+"/"+e.Dest, e.URL)), ""
 		}
 	}
 	all, err := g.listRequests(list)
@@ -117,7 +124,23 @@ func (g *getCommand) parseList(saved []byte, base string) (manifest.List, error)
 	for _, warning := range list.Warnings {
 		g.warn("%s", warning)
 	}
+	if list.Metalink {
+		for i := range list.Entries {
+			list.Entries[i].Dest = g.plainName(list.Entries[i].Dest)
+		}
+	}
 	return list, nil
+}
+
+// isStoredList reports whether the node has to fetch the input file.
+func (g *getCommand) isStoredList() bool { return isSource(g.input) || g.spec.places.Names(g.input) }
+
+// plainName keeps a file name from a document from naming a remote.
+func (g *getCommand) plainName(name string) string {
+	if g.spec.places.Names(name) {
+		return strings.Replace(name, ":", "_", 1)
+	}
+	return name
 }
 
 // listRequests makes the downloads of the input file.
@@ -179,9 +202,10 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 	var kept []*downloadRequest
 	for _, o := range all {
 		to := o.transfer.GetDestination().GetUrl()
-		switch first := writers[to]; {
+		key := remotes.Identity(to, o.transfer.GetDestination())
+		switch first := writers[key]; {
 		case first == nil:
-			writers[to] = o
+			writers[key] = o
 			kept = append(kept, o)
 		case first.transfer.GetId() != o.transfer.GetId():
 			what, how := "lines", "write another name behind one of the URLs, after a tab"
@@ -224,14 +248,24 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 		if dest, err = g.stdoutFile(e.URL); err != nil {
 			return nil, err
 		}
-	case g.folder != "" || e.Dir != "":
+	case (g.folder != "" || e.Dir != "") && !g.spec.places.Names(dest):
 		dest = destinationOf(e, g.folder)
 	}
-	destination, err := folder.Resolve(dest, e.URL)
+	from, err := g.spec.places.Locate(e.URL)
 	if err != nil {
 		return nil, err
 	}
-	t, err := spec.build(e.URL, destination)
+	to, err := g.spec.places.Locate(dest)
+	if err != nil {
+		return nil, err
+	}
+	source, dest := from.GetUrl(), to.GetUrl()
+	destination, err := folder.Resolve(dest, source)
+	if err != nil {
+		return nil, err
+	}
+	to.Url = destination
+	t, err := spec.build(from, to)
 	if err != nil {
 		return nil, err
 	}
@@ -242,6 +276,6 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")
-	o.nameless = !o.named && locator.SchemeOf(e.URL).HasHost() && locator.Nameless(e.URL)
+	o.nameless = !o.named && locator.SchemeOf(source).HasHost() && locator.Nameless(source)
 	return o, err
 }

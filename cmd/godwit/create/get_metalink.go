@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -72,13 +73,16 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	if !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
 		return []*downloadRequest{o}, nil
 	}
-	saved, err := g.document(ctx, s, url, o.transfer)
+	saved, err := g.document(ctx, s, g.spec.places.Short(o.transfer.GetSource()), o.transfer)
 	if err != nil || !manifest.LooksLikeMetalink(saved) {
 		return []*downloadRequest{o}, err
 	}
 	files, err := g.metalinkFiles(saved, o.entry)
 	if err != nil {
 		return nil, err
+	}
+	if name, below, short := remote.Cut(g.spec.places.Short(o.transfer.GetDestination())); short {
+		to = name + ":/" + below
 	}
 	folder, _ := path.Split(to)
 	for i := range files {
@@ -94,7 +98,7 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	all, err := g.metalinkRequests(files, o.entry)
 	for _, file := range all {
 		file.absolute = o.absolute
-		if isSource(g.input) {
+		if g.isStoredList() {
 			g.dropCredentials(file, g.input)
 		}
 		g.dropCredentials(file, url)

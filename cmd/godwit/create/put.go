@@ -10,12 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
@@ -127,6 +129,7 @@ command, without an --idempotency-key or --repeat-unsafe.`,
 
 func (p *putCommand) run(ctx context.Context, args []string) error {
 	return p.RunWithTimeout(ctx, func(ctx context.Context) error {
+		defer p.spec.places.Connect(ctx, p.App, &p.Target)()
 		all, err := p.requests(args)
 		if err != nil {
 			return err
@@ -150,12 +153,12 @@ func (p *putCommand) run(ctx context.Context, args []string) error {
 }
 
 // request makes one transfer. Standard input has no source yet, and a form has none at all.
-func (p *putCommand) request(what uploadSource, url string) (t *pb.Transfer, err error) {
+func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer, err error) {
 	if err := p.spec.resolveProtocol(); err != nil {
 		return nil, err
 	}
 	t = p.spec.common()
-	t.Direction, t.Destination = pb.Transfer_UPLOAD, &pb.Endpoint{Url: url}
+	t.Direction, t.Destination = pb.Transfer_UPLOAD, proto.CloneOf(to)
 	t.PartSize, t.IfExists = int64(p.spec.partSize), existsPolicy(p.spec.ifExists)
 	t.Upload = &pb.Upload{
 		Protocol: p.spec.protocol, IdempotencyKey: p.spec.key, RepeatUnsafe: p.spec.repeatUnsafe,
@@ -176,17 +179,21 @@ func (p *putCommand) request(what uploadSource, url string) (t *pb.Transfer, err
 	switch p.FromStdin = what.source == fromStdin; {
 	case p.FromStdin:
 	case what.source != "":
-		place, err := sourceURL(what.source, local)
-		if err != nil {
+		if t.Source, err = p.spec.places.Locate(what.source); err != nil {
 			return nil, err
 		}
-		t.Source = &pb.Endpoint{Url: place}
+		if t.Source.Url, err = sourceURL(t.GetSource().GetUrl(), local); err != nil {
+			return nil, err
+		}
 	default:
 		if t.Upload.Form, err = p.spec.makeForm(p.App.Stdin, local); err != nil {
 			return nil, err
 		}
 	}
-	if locator.SchemeOf(url).HasBuckets() {
+	if err := p.spec.places.ApplyFlags(t.GetSource(), t.GetDestination()); err != nil {
+		return nil, err
+	}
+	if scheme := locator.SchemeOf(to.GetUrl()); scheme.HasBuckets() || scheme.IsLocal() && to.GetRemote() != "" {
 		return t, p.downloadToObject(t, what.name)
 	}
 	t.Upload.Name = what.name
@@ -222,6 +229,9 @@ func (p *putCommand) splitArgs(args []string) (sources []string, url string, err
 	case slices.ContainsFunc(args[:last], locator.Where(locator.Scheme.TakesHTTPOptions)):
 		return nil, "", failure.Usagef("the sources come first, and one URL: godwit put SRC... URL")
 	}
+	if p.spec.places.Names(args[last]) {
+		return args[:last], args[last], nil
+	}
 	return args[:last], address.Complete(args[last]), nil
 }
 
@@ -232,6 +242,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if e != nil {
 		return e
 	}
+	url = remotes.Identity(url, t.GetDestination())
 	if t.GetId() != "" || p.FromStdin {
 		return nil
 	}
@@ -246,7 +257,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	if name := t.GetUpload().GetName(); name != path.Base(source.Path) {
 		url += name
 	}
-	t.Id = request.DeriveID(source.String(), url)
+	t.Id = request.DeriveID(remotes.Identity(source.String(), t.GetSource()), url)
 	return nil
 }
 

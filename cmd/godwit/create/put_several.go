@@ -17,6 +17,7 @@ import (
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 )
 
 // uploadSource is a file to send, and its name below the destination.
@@ -82,6 +83,9 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 // expand returns a source itself, or the files below a local folder. Their names begin with that
 // of the folder, unless it was given with a slash at the end.
 func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
+	if _, below, _ := remote.Cut(s.source); p.spec.places.Names(s.source) {
+		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil
+	}
 	place, isURL := locator.FilePath(s.source)
 	if !isURL {
 		place = s.source
@@ -130,13 +134,17 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 	if err != nil {
 		return nil, err
 	}
+	to, err := p.spec.places.Locate(url)
+	if err != nil {
+		return nil, err
+	}
 	if len(sources) == 0 && p.input == "" || slices.Equal(sources, []string{fromStdin}) {
-		t, err := p.request(uploadSource{source: strings.Join(sources, "")}, url)
+		t, err := p.request(uploadSource{source: strings.Join(sources, "")}, to)
 		return []*pb.Transfer{t}, err
 	}
-	folder := locator.NamesFolder(url)
+	folder := locator.NamesFolder(to.GetUrl())
 	if !folder && p.input == "" && len(sources) == 1 {
-		t, err := p.request(uploadSource{source: sources[0]}, url)
+		t, err := p.request(uploadSource{source: sources[0]}, to)
 		return []*pb.Transfer{t}, err
 	}
 	files, err := p.uploadSources(sources)
@@ -160,7 +168,7 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 			continue
 		}
 		writers[file.name] = file.source
-		t, err := p.request(file, url)
+		t, err := p.request(file, to)
 		if err != nil {
 			return nil, err
 		}

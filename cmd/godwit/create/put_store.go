@@ -17,7 +17,7 @@ func (p *putCommand) downloadToObject(t *pb.Transfer, name string) error {
 		if name == "" {
 			return failure.Usagef("give the object a name: s3://bucket/key")
 		}
-		t.Destination.Url = strings.TrimSuffix(url, "/") + "/" + name
+		t.Destination.Url = locator.BelowURL(strings.TrimSuffix(url, "/")+"/", name)
 	}
 	if p.FromStdin {
 		return nil

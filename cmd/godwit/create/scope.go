@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
@@ -67,6 +68,9 @@ var flagScopes = map[string][]condition{
 	"load-cookies": {overHTTP},
 	"user":         {notInStore},
 
+	// S3 without a remote.
+	"source-endpoint-url": {fromS3}, "source-profile": {fromS3}, "no-sign-request": {withS3}, "request-payer": {withS3},
+
 	// The request.
 	"method": nil, "header": nil, "body": nil, "mirror": nil, "retries": nil, "limit-rate": nil,
 	"recoverable":          {overHTTP},
@@ -113,6 +117,17 @@ var (
 		},
 		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
 	}
+	// Without the effect the user would read from, or write to, another server than the intended one.
+	fromS3 = condition{
+		func(u use) bool {
+			return remotes.TakesFlags(u.GetSource()) || slices.ContainsFunc([]string{"input-file", "checksum-file"}, u.namesObject)
+		},
+		"without an s3:// source; a remote has its own settings", true,
+	}
+	withS3 = condition{
+		holds:     func(u use) bool { return fromS3.holds(u) || remotes.TakesFlags(u.GetDestination()) },
+		otherwise: "without an s3:// URL; a remote has its own settings",
+	}
 	// The command, not the node, verifies a file that is kept.
 	waitsToVerify = condition{
 		holds: func(u use) bool {
@@ -141,6 +156,12 @@ func overSSH(s locator.Scheme) bool { return s.SSH }
 func unverified(s locator.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
 
 func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
+
+// namesObject reports whether the value of a flag is an s3:// URL.
+func (u use) namesObject(flag string) bool {
+	f := u.flags.Lookup(flag)
+	return f != nil && locator.SchemeOf(f.Value.String()).HasBuckets()
+}
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 

@@ -24,6 +24,8 @@ type Target struct {
 	CertFile string
 	keyFile  string
 	logLevel string
+	// opened is the session that Session has opened, or nil.
+	opened *Session
 }
 
 // Add adds the flags.
@@ -96,15 +98,32 @@ func (t *Target) ClusterCommand(a *cli.App, cmd *cobra.Command, work func(contex
 
 // With opens a session for a command and leaves it afterwards.
 func (t *Target) With(ctx context.Context, a *cli.App, do func(*Session) error) error {
-	s, err := t.open(ctx, a)
+	s, err := t.Session(ctx, a)
 	if err != nil {
 		return err
 	}
 	err = do(s)
+	t.opened = nil
 	if leaveErr := s.leave(); err == nil {
 		err = leaveErr
 	}
 	return err
+}
+
+// Session returns the session of a command, which is opened at the first call. With or Leave ends it.
+func (t *Target) Session(ctx context.Context, a *cli.App) (s *Session, err error) {
+	if t.opened == nil {
+		t.opened, err = t.open(ctx, a)
+	}
+	return t.opened, err
+}
+
+// Leave ends the session of a command that has failed before it called With.
+func (t *Target) Leave() {
+	if t.opened != nil {
+		_ = t.opened.leave() // the command has an error to report already
+		t.opened = nil
+	}
 }
 
 // WithCluster opens a session with servers: a node that is embedded in this

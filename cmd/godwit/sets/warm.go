@@ -16,6 +16,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
@@ -90,6 +91,7 @@ type warmFlags struct {
 	group, cost               string
 	limitRate                 option.Rate
 	webhook, secretFile, exec string
+	places                    remotes.Places
 	replace                   bool
 }
 
@@ -108,6 +110,9 @@ The first run begins at once. The same command again finds the set.`,
   godwit warm create images --manifest urls.txt --to s3://images/warm --cron '0 3 * * *' --keep 2`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(t.Servers) > 0 {
+				defer f.places.Connect(cmd.Context(), a, &t)()
+			}
 			want, err := f.request(args[0])
 			if err != nil {
 				return err
@@ -173,22 +178,31 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	const some = "x"
-	folder, err := currentFolder.Resolve(strings.TrimSuffix(f.to, "/")+"/", "http://localhost/"+some)
+	to, err := f.places.Locate(f.to)
 	if err != nil {
 		return nil, err
 	}
+	from, err := f.places.Locate(f.manifest)
+	if err != nil {
+		return nil, err
+	}
+	const some = "x"
+	folder, err := currentFolder.Resolve(strings.TrimSuffix(to.GetUrl(), "/")+"/", "http://localhost/"+some)
+	if err != nil {
+		return nil, err
+	}
+	to.Url = strings.TrimSuffix(folder, some)
 	download := &pb.Transfer{
-		Destination: &pb.Endpoint{Url: strings.TrimSuffix(folder, some)}, Group: f.group, LimitRate: int64(f.limitRate),
+		Destination: to, Group: f.group, LimitRate: int64(f.limitRate),
 		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 	}
 	set := &pb.WarmSet{Name: name, Download: download, Cron: f.cron, MaxItems: f.items, MaxBytes: int64(f.bytes), Keep: f.keep}
 	if download.Headers, err = option.Headers(f.headers); err != nil {
 		return nil, err
 	}
-	if locator.SchemeOf(f.manifest).IsRemote() {
-		bare, userinfo := locator.CutLogin(f.manifest)
-		download.Source, download.Headers = &pb.Endpoint{Url: bare}, login.Add(download.GetHeaders(), userinfo)
+	if locator.SchemeOf(from.GetUrl()).IsRemote() || from.GetRemote() != "" {
+		bare, userinfo := locator.CutLogin(from.GetUrl())
+		from.Url, download.Source, download.Headers = bare, from, login.Add(download.GetHeaders(), userinfo)
 	} else if set.Manifest, err = readList(f.manifest); err != nil {
 		return nil, err
 	}

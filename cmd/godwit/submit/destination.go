@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
+	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -23,7 +24,7 @@ import (
 // a signed URL was renewed, a token replaced, a host corrected. If there is nothing to continue it
 // creates another one.
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
-	last, err := q.lastDownloadTo(ctx, want.GetDestination().GetUrl())
+	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
 		return acquired{}, err
 	}
@@ -47,12 +48,13 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 
 // lastDownloadTo returns the download that writes to a destination, else the last one that did, or
 // nil.
-func (q *acquirer) lastDownloadTo(ctx context.Context, destination string) (*pb.Transfer, error) {
+func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Transfer, error) {
+	destination := destinationKey(to)
 	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && locator.SchemeOf(destination).IsLocal() {
 		return t, nil // the usual case when a list is fetched again
 	}
 	found := lastDownloads{}
-	for t, err := range q.s.List(ctx, &pb.ListTransfersRequest{Destination: destination, Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
+	for t, err := range q.s.List(ctx, &pb.ListTransfersRequest{Destination: to.GetUrl(), DestinationS3: to.GetS3(), Direction: pb.Transfer_DOWNLOAD, PageSize: session.PageSize}) {
 		if err != nil {
 			return nil, err
 		}
@@ -61,12 +63,15 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, destination string) (*pb.
 	return found[destination], nil
 }
 
+// destinationKey tells apart objects with the same URL at different S3 servers.
+func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).S3.Qualify(to.GetUrl()) }
+
 // lastDownloads maps a destination to the download that lastDownloadTo returns for it.
 type lastDownloads map[string]*pb.Transfer
 
 // add adds a transfer. Transfers must be added in the order of their creation.
 func (d lastDownloads) add(t *pb.Transfer) {
-	to := t.GetDestination().GetUrl()
+	to := destinationKey(t.GetDestination())
 	if last := d[to]; last == nil || client.Terminal(last.GetStatus()) {
 		d[to] = t
 	}

@@ -11,6 +11,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
+// accountText names the remote, or else the S3 server or profile, of an end; "" for none.
+func accountText(end *pb.Endpoint) string {
+	switch {
+	case end.GetRemote() != "":
+		return "remote " + end.GetRemote()
+	case end.GetS3().GetEndpoint() == "" && end.GetS3().GetProfile() != "":
+		return "profile " + end.GetS3().GetProfile()
+	}
+	return end.GetS3().GetEndpoint()
+}
+
 // details describes a transfer in full, one line a property.
 func details(w io.Writer, t *pb.Transfer, now time.Time) {
 	terminal.Properties(w, [][2]string{
@@ -19,7 +30,9 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"warning", progress.WarningText(t.GetWarnings())},
 		{"direction", progress.Direction(t)},
 		{"source", sourceText(t)},
+		{"source at", accountText(t.GetSource())},
 		{"destination", t.GetDestination().GetUrl()},
+		{"destination at", accountText(t.GetDestination())},
 		{"progress", strings.TrimSpace(progress.Percent(t) + " " + progress.Amount(t))},
 		{"node", owner(t)},
 		{"attempts", counts(t)},

@@ -1,0 +1,151 @@
+package remotes
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/session"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// Places turns the places of a command into endpoints: it resolves NAME:PATH, and applies the flags
+// for S3. Without [Places.Connect] no name is that of a remote. Places is not safe for concurrent use.
+type Places struct {
+	endpoint, profile, payer string
+	unsigned                 bool
+
+	get func(name string) (*pb.Remote, error)
+	// known has the result of each lookup, nil for a name that no remote has.
+	known map[string]*pb.Remote
+	// supported reports that the node has shown that it knows remotes and S3 settings.
+	supported bool
+}
+
+// AddFlags adds the flags for S3 without a remote.
+func (p *Places) AddFlags(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the S3 server that is read from (default: that of the AWS settings)")
+	fs.StringVar(&p.profile, "source-profile", "", "`profile` in the AWS files with the credentials and the server for reading from S3")
+	fs.BoolVar(&p.unsigned, "no-sign-request", false, "send no credentials to the source in S3, or else to the destination")
+	option.AddWord(cmd, &p.payer, "request-payer", "", "accept the charges of a Requester Pays bucket", "requester")
+}
+
+// Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
+// must call the returned function when the command ends.
+func (p *Places) Connect(ctx context.Context, a *cli.App, t *session.Target) (leave func()) {
+	p.known = map[string]*pb.Remote{}
+	p.get = func(name string) (*pb.Remote, error) {
+		s, err := t.Session(ctx, a)
+		if err != nil {
+			return nil, err
+		}
+		return s.Remote(ctx, name)
+	}
+	return t.Leave
+}
+
+// lookup returns the remote with a name, or nil.
+func (p *Places) lookup(name string) (*pb.Remote, error) {
+	if r, ok := p.known[name]; ok || p.get == nil {
+		return r, nil
+	}
+	r, err := p.get(name)
+	switch code := client.CodeOf(err); {
+	case err == nil, code == string(errcode.RemoteNotFound):
+		p.supported = true
+	case code != string(errcode.Path) && code != client.CodeIncompatible: // an earlier version has no remotes
+		return nil, err
+	}
+	p.known[name] = r
+	return r, nil
+}
+
+// Locate returns the URL and the remote of NAME:PATH. Any other place becomes the URL of the endpoint
+// unchanged.
+func (p *Places) Locate(place string) (*pb.Endpoint, error) {
+	name, path, ok := remote.Cut(place)
+	if !ok {
+		return &pb.Endpoint{Url: place}, nil
+	}
+	r, err := p.lookup(name)
+	if r == nil {
+		return &pb.Endpoint{Url: place}, err
+	}
+	url, e := remote.Join(r.GetUrl(), path)
+	if e != nil {
+		return nil, e
+	}
+	return &pb.Endpoint{Url: url, Remote: name, S3: proto.CloneOf(r.GetS3())}, nil
+}
+
+// Names reports whether a place is NAME:PATH with the name of a remote. If the lookup fails it reports
+// true, so that Locate returns the error.
+func (p *Places) Names(place string) bool {
+	m, err := p.Locate(place)
+	return err != nil || m.GetRemote() != ""
+}
+
+// Short returns a place that Locate turns into the endpoint again.
+func (p *Places) Short(m *pb.Endpoint) string {
+	r := p.known[m.GetRemote()]
+	if r == nil {
+		return m.GetUrl()
+	}
+	path := strings.TrimPrefix(m.GetUrl(), r.GetUrl())
+	if !locator.SchemeOf(m.GetUrl()).HasBuckets() {
+		path = locator.DecodeEscapes(path)
+	}
+	return r.GetName() + ":" + path
+}
+
+// TakesFlags reports whether the flags for S3 apply to an endpoint.
+func TakesFlags(m *pb.Endpoint) bool {
+	return m.GetRemote() == "" && locator.SchemeOf(m.GetUrl()).HasBuckets()
+}
+
+// ApplyFlags adds the flags for S3 to a source and a destination, each of which may be nil.
+func (p *Places) ApplyFlags(source, destination *pb.Endpoint) error {
+	from := remote.S3{Endpoint: p.endpoint, Profile: p.profile, Unsigned: p.unsigned, RequesterPays: p.payer != ""}
+	to := remote.S3{Unsigned: p.unsigned && !TakesFlags(source), RequesterPays: from.RequesterPays}
+	from.RequesterPays = from.RequesterPays && !(from.Unsigned && TakesFlags(destination)) // then only the destination is paid for
+	if err := p.apply(source, from, "source"); err != nil {
+		return err
+	}
+	return p.apply(destination, to, "destination")
+}
+
+func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
+	if !TakesFlags(m) || settings == (remote.S3{}) {
+		return nil
+	}
+	account, e := remote.Account{S3: settings}.Normalize(m.GetUrl(), field)
+	if e != nil {
+		return e
+	}
+	translate.WithAccount(m, account)
+	// An earlier version would ignore the settings, and use its own server and credentials.
+	if !p.supported {
+		if _, err := p.lookup("any"); err != nil {
+			return err
+		}
+	}
+	if !p.supported {
+		return &failure.Error{Code: client.CodeIncompatible, Message: "the node runs an earlier version of godwit, which has no S3 options for each end"}
+	}
+	return nil
+}
+
+// Identity returns a text that differs between endpoints that may name different files. The URL is
+// the canonical form of that of the endpoint.
+func Identity(url string, m *pb.Endpoint) string { return url + translate.ToAccount(m).Identity() }
