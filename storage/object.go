@@ -77,7 +77,12 @@ type BeginOptions struct {
 	ContentType string
 	// Header has additional headers for an object in S3.
 	Header http.Header
+	// NoCRC64 reports that the server copies the parts, so that their checksums are not known.
+	NoCRC64 bool
 }
+
+// CopySource is the version of an object that a server copies.
+type CopySource struct{ Name, ETag string }
 
 // CompleteOptions describe how an object is published.
 type CompleteOptions struct {
@@ -86,6 +91,8 @@ type CompleteOptions struct {
 	// store refuses (ErrCorrupt) to publish anything else.
 	Size  int64
 	CRC64 uint64
+	// NoCRC64 is that of BeginOptions. All checksums are 0 then.
+	NoCRC64 bool
 	// Replace allows replacing an object of the same name; without it
 	// Complete returns ErrExists when there is one that is not ours.
 	Replace bool

@@ -152,9 +152,11 @@ func (m *machine) handlePaused(ev Event) {
 	}
 }
 
-// handleSending handles events of uploads.
+// handleSending handles events of uploads and copies.
 func (m *machine) handleSending(ev Event) {
 	switch ev := ev.(type) {
+	case CopyFailed:
+		m.onCopyFailed(ev)
 	case SourceSpooled:
 		m.onSourceSpooled(ev)
 	case Probed:

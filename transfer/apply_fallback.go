@@ -21,6 +21,8 @@ const (
 	// FallbackConnections uses only the connections that work, because the server refused another
 	// one.
 	FallbackConnections FallbackKind = "CONNECTIONS"
+	// FallbackDownload moves the content through the node, because the server does not copy it.
+	FallbackDownload FallbackKind = "DOWNLOAD"
 )
 
 // Fallback is a limitation of a source that the transfer has adapted to.
@@ -36,6 +38,9 @@ type Fallback struct {
 
 // String explains the fallback to a user.
 func (f Fallback) String() string {
+	if f.Kind == FallbackDownload {
+		return "the content passes through the node, because the server does not copy it: " + f.Reason
+	}
 	if f.Kind == FallbackWhole {
 		return "it is fetched with one plain request over one connection, because requests for ranges fail: " + f.Reason
 	}

@@ -86,7 +86,7 @@ func (m *machine) onPublished(ev Published) {
 	if m.Phase != PhaseCompleting {
 		return
 	}
-	m.CRC64, m.HasCRC64, m.Gen.Stored = ev.CRC64, true, ev.ETag
+	m.CRC64, m.HasCRC64, m.Gen.Stored = ev.CRC64, !ev.NoCRC64, ev.ETag
 	if m.Gen.Upload == (UploadRef{}) {
 		m.Begins++ // the token is used
 		m.MaybeBegun = false

@@ -248,24 +248,35 @@ func (m *machine) onChanged(ev *Opened) {
 }
 
 func (m *machine) newGeneration(ev Opened) {
-	plan, err := parts.MakePlan(ev.Size, m.Spec.PartSize, m.Traits.Limits)
+	limits := m.Traits.Limits
+	if ev.ServerSide {
+		limits.PreferredPart = serverSidePart
+	}
+	plan, err := parts.MakePlan(ev.Size, m.Spec.PartSize, limits)
 	if err != nil {
 		m.end(PhaseFailed, err)
 		return
 	}
 	m.Gen = Generation{
-		Number:    max(m.Gen.Number, 1),
-		Source:    m.SourceIndex,
-		Validator: ev.Validator,
-		Plan:      plan,
-		Warning:   ev.PageErr,
-		Resumable: ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
+		Number:     max(m.Gen.Number, 1),
+		Source:     m.SourceIndex,
+		Validator:  ev.Validator,
+		Plan:       plan,
+		Warning:    ev.PageErr,
+		ServerSide: ev.ServerSide && ev.Size > 0,
+		Resumable:  ev.Ranges && ev.Size >= 0 && (ev.Validator.Strong() || m.Spec.HasChecksum()),
 	}
 	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if m.comparable(ev.Checksum) {
 		m.Gen.ServerChecksum = ev.Checksum
 	}
 	m.SHA256 = ""
+	if m.Gen.ServerSide && plan.Count() == 1 && !m.MaybeBegun {
+		m.Gen.Token = m.nextToken()
+		m.Gen.Ledger.Add(parts.Part{Number: 1, Size: ev.Size})
+		m.publish()
+		return
+	}
 	if m.fitsInMemory(&ev) {
 		m.Gen.Token = m.nextToken()
 		m.do(Fetch{})
@@ -337,8 +348,11 @@ func (m *machine) onPartsFound(ev PartsFound) {
 		}
 		if rec, ok := m.Gen.Ledger.Get(p.Number); ok && rec.ETag == p.ETag && rec.Size == p.Size {
 			p.CRC64 = rec.CRC64
-		} else if p.CRC64 == 0 {
+		} else if p.CRC64 == 0 && !m.Gen.ServerSide {
 			continue
+		}
+		if m.Gen.ServerSide {
+			p.CRC64 = 0
 		}
 		if m.HashesOnTheFly() && offset+size > m.Gen.HashedBytes {
 			continue

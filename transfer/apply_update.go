@@ -152,7 +152,7 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 		m.sourcesReplaced()
 	}
 	// An object that was begun keeps its headers.
-	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) {
+	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || m.Gen.ServerSide && !m.allowsServerSide() {
 		m.dropGeneration()
 	}
 	if !slices.Equal(digests, m.Digests()) {

@@ -20,9 +20,10 @@ func (m *machine) provesVersion(ev Opened) bool {
 
 // allStored continues when the last part is stored. A file on an SFTP or FTP server can be rewritten
 // in place while several connections read it, and the connection that checks the end of the file
-// need not be the last to finish, unless the parts were read in order.
+// need not be the last to finish, unless the parts were read in order. A server that copies may ignore
+// the condition on the version.
 func (m *machine) allStored(inOrder bool) {
-	if !inOrder && locator.SchemeOf(m.SourceURL()).ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
+	if m.Gen.ServerSide || !inOrder && locator.SchemeOf(m.SourceURL()).ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
 		m.do(CheckSource{})
 		return
 	}

@@ -81,6 +81,8 @@ type (
 		Size int64
 		// ReportedSize is the size that a file server has reported, which may be wrong.
 		ReportedSize int64
+		// ServerSide: the response has no body, because the server is to copy the content.
+		ServerSide bool
 		// Spool is where a copy between two servers can spool the content, "" for nowhere.
 		Spool string
 		// Offset is the first byte of the body; a response to a request for a range may start at
@@ -142,7 +144,11 @@ type (
 	Published struct {
 		CRC64 uint64
 		ETag  string
+		// NoCRC64: the server has copied the content, and reports no checksum.
+		NoCRC64 bool
 	}
+	// CopyFailed reports that a server has not copied the content, or a part of it.
+	CopyFailed struct{ StoreFailed }
 	// StoreFailed reports an error of the store in Begin, ListParts, Digest, Complete or for a
 	// part.
 	StoreFailed struct {

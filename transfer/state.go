@@ -94,6 +94,8 @@ type Generation struct {
 	Mixed bool
 	// Copied: some bytes were copied from another transfer.
 	Copied bool
+	// ServerSide: the server of the destination copies the content, and the parts have no checksums.
+	ServerSide bool
 	// Token identifies the unpublished object, Upload is its reference in the store; both are
 	// empty until the object is begun. Small content has a token alone: it is in memory, and lost
 	// with its node.

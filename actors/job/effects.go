@@ -31,7 +31,9 @@ func (t *job) Execute(ctx actor.Context, e any) {
 	case transfer.Persist:
 		t.persist(ctx, false)
 	case transfer.Open:
-		t.open(ctx, e)
+		if !t.describeSource(ctx, e) {
+			t.open(ctx, e)
+		}
 	case transfer.CheckSource:
 		t.checkSource(ctx)
 	case transfer.CheckDestination:
@@ -252,7 +254,7 @@ func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	store, name := t.store(), places.Name(t.state.Spec.Destination)
 	opts := storage.BeginOptions{
 		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), ContentType: t.run.ContentType(),
-		Header: objectHeader(&t.state.Spec),
+		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
 	}
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
@@ -321,6 +323,10 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 	}
 	store := t.store()
 	opts := storage.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
+	if opts.NoCRC64 = t.state.Gen.ServerSide; opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
+		t.copyFile(ctx, opts)
+		return
+	}
 	if t.state.Spec.RemoteTime {
 		opts.ModTime = t.state.Gen.Validator.Modified()
 	}
@@ -341,12 +347,16 @@ func (t *job) complete(ctx actor.Context, e transfer.Complete) {
 		if err != nil {
 			return storeFailed(err)
 		}
-		return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
+		return published(info, opts)
 	})
 }
 
 // fetch starts the connections.
 func (t *job) fetch(ctx actor.Context) {
+	if t.state.Gen.ServerSide {
+		t.copyParts(ctx)
+		return
+	}
 	if t.state.Gen.Upload == (transfer.UploadRef{}) {
 		t.receive(ctx)
 		return

@@ -139,6 +139,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Size, b.PartSize, b.Growing = sizeOf(g.Plan.Size), g.Plan.PartSize, g.Plan.Growing
 	b.Encoding, b.Resource = g.Validator.Encoding, g.Validator.Resource
 	b.Resumable, b.Mixed, b.Copied, b.Token = g.Resumable, g.Mixed, g.Copied, g.Token
+	b.ServerSide = g.ServerSide
 	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
 	b.Parts, b.Begun = encodeParts(g.Ledger.Parts()), encodeParts(g.Ledger.Beginnings())
 	b.Hashed, b.HashedBytes, b.ServerChecksum = g.Hashed, g.HashedBytes, g.ServerChecksum.String()
@@ -257,7 +258,7 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 		Number: int(b.Number), Source: int(b.Source),
 		Validator: content.Validator{ETag: b.Etag, LastModified: b.LastModified, Encoding: b.Encoding, Date: FromTimestamp(b.Date), Resource: b.Resource},
 		Plan:      parts.Plan{PartSize: b.PartSize, Growing: b.Growing},
-		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, Token: b.Token,
+		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, ServerSide: b.ServerSide, Token: b.Token,
 		Upload: transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},
 		Hashed: b.Hashed, HashedBytes: b.HashedBytes, ServerChecksum: decodeChecksum(b.ServerChecksum),
 		Stored: b.Stored, Warning: DecodeError(b.Warning), SpoolPin: decodePin(b.SpoolPin),

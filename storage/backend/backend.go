@@ -129,8 +129,12 @@ type Remover interface {
 	Remove(ctx context.Context, at Location) error
 }
 
-// Copier is a Backend whose server copies files itself.
+// Copier is a [PartWriter] whose server copies its own files, with the same credentials at both ends.
+// Errors are of type *storage.Error, as those of the store.
 type Copier interface {
-	// Copy copies a file to another place on the same server, and describes the copy.
-	Copy(ctx context.Context, from, to Location) (Info, error)
+	// CopyFile publishes a copy of a file under a name, as [storage.ObjectStore.Put] does.
+	CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error)
+	// CopyPart stores a range of a file as a part of an upload without checksums, and returns the
+	// ETag of the part.
+	CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (etag string, err error)
 }

@@ -58,7 +58,7 @@ func (s *Objects) Begin(ctx context.Context, name string, opts storage.BeginOpti
 			return storage.Upload{}, err
 		}
 	}
-	checked := !s.noChecksums.Load()
+	checked := !s.noChecksums.Load() && !opts.NoCRC64
 	id, err := s.initiate(ctx, name, bucket, key, opts, checked)
 	if checked && refusesChecksum(err) {
 		id, err = s.initiate(ctx, name, bucket, key, opts, false)

@@ -165,7 +165,7 @@ func (s *Objects) confirm(ctx context.Context, name string, opts storage.Complet
 	info, statErr := s.Stat(ctx, name)
 	kind, cause := completeOutcome(opts, err, info, statErr)
 	if kind == "" && statErr != nil {
-		return storage.ObjectInfo{Size: opts.Size, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: true}, nil
+		return storage.ObjectInfo{Size: opts.Size, Token: opts.Token, CRC64: opts.CRC64, HasCRC64: !opts.NoCRC64}, nil
 	}
 	if kind == "" {
 		return info, nil
@@ -189,7 +189,7 @@ func completeOutcome(opts storage.CompleteOptions, err error, info storage.Objec
 		// Without the permission to read the object, only the response counts.
 		return storage.KindOf(err), err
 	case statErr == nil && info.Token == opts.Token:
-		if info.Size != opts.Size || (info.HasCRC64 && info.CRC64 != opts.CRC64) {
+		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {
 			return storage.ErrCorrupt, errors.New("the published object is not what was sent")
 		}
 		return "", nil

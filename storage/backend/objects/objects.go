@@ -75,6 +75,10 @@ func (b Backend) Open(ctx context.Context, req backend.Request) (*backend.Respon
 
 // open tells the store where the range ends, if the store can use that.
 func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, storage.ObjectInfo, error) {
+	if req.Length == 0 {
+		info, err := b.Store.Stat(ctx, locator.NameInStore(req.URL))
+		return http.NoBody, info, err
+	}
 	if ranges, ok := b.Store.(storage.RangeOpener); ok && req.Length > 0 {
 		return ranges.OpenRange(ctx, Name(req.URL), req.Offset, req.Length)
 	}

@@ -49,6 +49,7 @@ var operations = map[string]func(*Fake, *request) (answer, *failure){
 	"DeleteObject": (*Fake).deleteObject, "ListObjectsV2": (*Fake).listObjects, "HeadBucket": (*Fake).headBucket,
 	"CreateMultipartUpload": (*Fake).createUpload, "UploadPart": (*Fake).uploadPart,
 	"ListParts": (*Fake).listParts, "ListMultipartUploads": (*Fake).listUploads,
+	"CopyObject": (*Fake).copyObject, "UploadPartCopy": (*Fake).copyPart,
 	"CompleteMultipartUpload": (*Fake).completeUpload, "AbortMultipartUpload": (*Fake).abortUpload,
 }
 
@@ -66,6 +67,10 @@ func operation(r *http.Request, key string) string {
 		return "CreateMultipartUpload"
 	case r.Method == http.MethodPost:
 		return "CompleteMultipartUpload"
+	case q.Has("uploadId") && r.Header.Get(headerCopySource) != "":
+		return "UploadPartCopy"
+	case r.Header.Get(headerCopySource) != "":
+		return "CopyObject"
 	case q.Has("uploadId") && r.Method == http.MethodPut:
 		return "UploadPart"
 	case q.Has("uploadId") && r.Method == http.MethodDelete:

@@ -2947,7 +2947,9 @@ type Generation struct {
 	// Set if the content is a web page where another kind of file is expected.
 	Warning *Error `protobuf:"bytes,22,opt,name=warning,proto3" json:"warning,omitempty"`
 	// The version of the spooled content of a copy between two servers; absent if there is none.
-	SpoolPin      *Pin `protobuf:"bytes,30,opt,name=spool_pin,json=spoolPin,proto3" json:"spool_pin,omitempty"`
+	SpoolPin *Pin `protobuf:"bytes,30,opt,name=spool_pin,json=spoolPin,proto3" json:"spool_pin,omitempty"`
+	// The server of the destination copies the content. The parts have no checksums.
+	ServerSide    bool `protobuf:"varint,31,opt,name=server_side,json=serverSide,proto3" json:"server_side,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3141,6 +3143,13 @@ func (x *Generation) GetSpoolPin() *Pin {
 		return x.SpoolPin
 	}
 	return nil
+}
+
+func (x *Generation) GetServerSide() bool {
+	if x != nil {
+		return x.ServerSide
+	}
+	return false
 }
 
 type Upload struct {
@@ -5227,7 +5236,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05crc64\x18\x05 \x01(\x06R\x05crc64\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\x89\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xaa\x06\n" +
 	"\n" +
 	"Generation\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x12\n" +
@@ -5253,7 +5262,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\bresource\x18\x14 \x01(\tR\bresource\x12\x16\n" +
 	"\x06stored\x18\x15 \x01(\tR\x06stored\x121\n" +
 	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarning\x122\n" +
-	"\tspool_pin\x18\x1e \x01(\v2\x15.godwit.record.v1.PinR\bspoolPinB\a\n" +
+	"\tspool_pin\x18\x1e \x01(\v2\x15.godwit.record.v1.PinR\bspoolPin\x12\x1f\n" +
+	"\vserver_side\x18\x1f \x01(\bR\n" +
+	"serverSideB\a\n" +
 	"\x05_size\",\n" +
 	"\x06Upload\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +

@@ -1,0 +1,56 @@
+package fetch
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+
+	"godwit/panics"
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/parts"
+)
+
+// serverSideRequests is the default number of parts that a server copies at a time.
+const serverSideRequests = 8
+
+// CopyParts has a server copy the missing parts of a generation, at most connections at a time (0
+// for the default), and reports each one. It returns the first error of copyPart.
+func CopyParts(
+	run *Run, gen transfer.Generation, connections int,
+	copyPart func(context.Context, storage.Part) (etag string, err error), report func(transfer.Event),
+) error {
+	ctx, cancel := context.WithCancelCause(run.ctx)
+	defer cancel(nil)
+	var taken atomic.Int64
+	work := func() error {
+		for n := int(taken.Add(1)); n <= gen.Plan.Count() && !run.Finishing() && ctx.Err() == nil; n = int(taken.Add(1)) {
+			if _, stored := gen.Ledger.Get(n); stored {
+				continue
+			}
+			part := storage.Part{Number: n}
+			part.Offset, part.Size = gen.Plan.Part(n)
+			etag, err := copyPart(ctx, part)
+			if err != nil {
+				return err
+			}
+			part.ETag = etag
+			report(transfer.PartStored{Part: parts.Part(part)})
+		}
+		return nil
+	}
+	connections = cmp.Or(connections, serverSideRequests)
+	ended := make(chan struct{})
+	for range connections {
+		panics.Go(run.ctx, func() {
+			defer func() { ended <- struct{}{} }()
+			if err := work(); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	for range connections {
+		<-ended
+	}
+	return context.Cause(ctx)
+}

@@ -1,0 +1,105 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"godwit/storage"
+	"godwit/storage/s3/answers"
+)
+
+// copyTimeout returns how long a server may take to copy size bytes.
+func copyTimeout(size int64) time.Duration {
+	return completeTimeout + time.Duration(size/assemblyRate)*time.Second
+}
+
+// copyHeaders returns the headers that make a copy conditional on the version of its source.
+func copyHeaders(from storage.CopySource) map[string]string {
+	return map[string]string{"X-Amz-Copy-Source-If-Match": `"` + from.ETag + `"`}
+}
+
+// errNoETag is the cause for a copy whose response has status 200 and an error in its body.
+var errNoETag = errors.New("the response has no ETag")
+
+// CopyObject publishes a copy of an object, with the guarantees of [Objects.Put]. The copy has the
+// headers of opts, not those of its source.
+func (s *Objects) CopyObject(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+	const op = "copy"
+	if !isToken(opts.Token) {
+		return storage.ObjectInfo{}, invalid(op, name, "token may hold only [A-Za-z0-9._-]")
+	}
+	err := s.checkAbsent(ctx, op, name, opts)
+	if err == nil {
+		err = s.copyObject(ctx, from, name, opts)
+	}
+	return s.confirm(ctx, name, opts, err)
+}
+
+func (s *Objects) copyObject(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) error {
+	const op = "copy"
+	fromBucket, fromKey, err := s.split(op, from.Name)
+	if err != nil {
+		return err
+	}
+	bucket, key, err := s.split(op, name)
+	if err != nil {
+		return err
+	}
+	headers := copyHeaders(from)
+	headers["X-Amz-Metadata-Directive"] = "REPLACE"
+	for header, values := range putOptions(opts.Token, opts.ContentType).Header() {
+		headers[header] = values[0]
+	}
+	if opts.Header.Get("X-Amz-Tagging") != "" {
+		headers["X-Amz-Tagging-Directive"] = "REPLACE"
+	}
+	if !opts.Replace {
+		headers["If-None-Match"] = "*"
+	}
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout(opts.Size))
+	defer cancel()
+	ctx, t := newExchange(ctx, bucket)
+	t.header = opts.Header
+	copied, err := s.core.CopyObject(ctx, fromBucket, fromKey, bucket, key, headers, minio.CopySrcOptions{}, minio.PutObjectOptions{})
+	switch {
+	case err != nil:
+		return t.fail(op, name, answers.Create, err)
+	case copied.ETag == "":
+		return &storage.Error{Op: op, Name: name, Kind: storage.ErrUnknown, Err: errNoETag}
+	}
+	return nil
+}
+
+// CopyPart stores the range of a part of an object as that part of an upload, and returns its ETag.
+// The upload must have been begun with NoCRC64.
+func (s *Objects) CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (etag string, err error) {
+	const op = "copy part"
+	fromBucket, fromKey, err := s.split(op, from.Name)
+	if err != nil {
+		return "", err
+	}
+	bucket, key, err := s.split(op, up.Name)
+	if err != nil {
+		return "", err
+	}
+	id, _ := uploadID(up)
+	s.layouts.add(up.ID, part.Number, part.Offset, part.Size)
+	err = retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, copyTimeout(part.Size))
+		defer cancel()
+		ctx, t := newExchange(ctx, bucket)
+		copied, err := s.core.CopyObjectPart(ctx, fromBucket, fromKey, bucket, key, id, part.Number, part.Offset, part.Size, copyHeaders(from))
+		if err != nil {
+			return t.fail(op, up.Name, answers.Write, err)
+		}
+		if etag = strings.Trim(copied.ETag, `"`); etag == "" {
+			return &storage.Error{Op: op, Name: up.Name, Kind: storage.ErrUnknown, Err: errNoETag}
+		}
+		return nil
+	})
+	return etag, err
+}

@@ -1,0 +1,57 @@
+package transfer
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Inside one S3 server the server copies: a small object with one request, a large one part by part.
+// The generation is that of a download, but its parts have no checksums. If the server refuses, the
+// transfer starts again as an ordinary download.
+
+const (
+	// serverSidePart is the default size of the parts that a server copies.
+	serverSidePart = 64 << 20
+	// maxServerSideOutages is how often in a row a server may fail to copy before the content is
+	// downloaded.
+	maxServerSideOutages = 3
+)
+
+// WantsServerSide reports whether the next request only describes the source, so that the server can
+// copy the content.
+func (s *State) WantsServerSide() bool {
+	if s.Gen.Upload != (UploadRef{}) {
+		return s.Gen.ServerSide
+	}
+	return s.allowsServerSide() && s.fallback(FallbackDownload) == nil
+}
+
+// allowsServerSide reports whether both ends are in S3 with the same account, and nothing needs the
+// bytes to pass through the node.
+func (s *State) allowsServerSide() bool {
+	spec := &s.Spec
+	return locator.SchemeOf(spec.Source).HasBuckets() && locator.SchemeOf(spec.Destination).HasBuckets() &&
+		spec.SourceAccount == spec.DestinationAccount &&
+		!s.wantsSHA256() && !spec.RandomAccess && spec.RateLimit == 0 && spec.ContinueFrom == ""
+}
+
+func (m *machine) onCopyFailed(ev CopyFailed) {
+	if !m.active() {
+		return
+	}
+	transient := ev.Err.Code.Class() == errcode.Transient
+	switch {
+	case ev.Exists, m.CancelWanted, transient && m.Outages < maxServerSideOutages:
+		m.onStoreFailed(ev.StoreFailed)
+		return
+	case ev.Err.Code == errcode.SourceChanged && m.Changes < maxChanges:
+		m.Changes++
+	default:
+		m.fallBack(FallbackDownload, 0, ev.Err)
+	}
+	m.halt()
+	m.dropGeneration()
+	m.queue(time.Time{})
+}
