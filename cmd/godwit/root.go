@@ -68,6 +68,9 @@ the same command, run again after any crash, goes on where it was.`,
 	case len(a.Args) > 0 && a.Args[0] == "get":
 		root.AddCommand(create.NewGet(a))
 		return root
+	case len(a.Args) > 0 && a.Args[0] == "cp":
+		root.AddCommand(create.NewCopy(a))
+		return root
 	case len(a.Args) > 0 && a.Args[0] == "put":
 		root.AddCommand(create.NewPut(a))
 		return root
@@ -76,7 +79,7 @@ the same command, run again after any crash, goes on where it was.`,
 		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
+		create.NewGet(a), create.NewPut(a), create.NewCopy(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)

@@ -3834,6 +3834,10 @@ components:
         repeatUnsafe:
           description: Allows to repeat a request that may have been carried out, although its method is not idempotent and it has no key.
           type: boolean
+        sourceEtag:
+          description: 'Output only: the entity tag of a source in S3 or on a web server, as it is being sent.'
+          readOnly: true
+          type: string
         sourceTime:
           description: 'Output only: when the source was last written to, as it was noted when the transfer was created; absent for a form, whose parts have it.'
           format: date-time

@@ -6,12 +6,13 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
 // outputOnlyUpload are the fields of an upload that only the server sets.
-var outputOnlyUpload = []protoreflect.Name{"chosen_protocol", "chosen_reason", "maybe_duplicate", "expire_time", "source_time"}
+var outputOnlyUpload = []protoreflect.Name{"chosen_protocol", "chosen_reason", "maybe_duplicate", "expire_time", "source_time", "source_etag"}
 
 // expressibleUpload refuses what says nothing in a request: how a download is
 // sent, and what only the server knows.
@@ -86,7 +87,15 @@ func fromUpload(st *transfer.State) *pb.Upload {
 		MaybeDuplicate: st.MaybeDuplicate,
 		ExpireTime:     moment(st.Session.Expires),
 		SourceTime:     moment(o.SourcePin.Modified),
+		SourceEtag:     sourceETag(st),
 	}
+}
+
+func sourceETag(st *transfer.State) string {
+	if tag := st.Spec.Outgoing.SourcePin.ETag; tag != "" && locator.SchemeOf(st.Spec.Source).HasBuckets() {
+		return `"` + tag + `"`
+	}
+	return st.Gen.Validator.ETag
 }
 
 // fromForm is nil for an upload that has none.

@@ -61,10 +61,15 @@ type downloadFlags struct {
 
 func (f *downloadFlags) add(cmd *cobra.Command) {
 	f.specFlags.add(cmd, "HTTP method (default GET, or POST with --body)")
+	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail)")
+	f.addOwn(cmd)
+}
+
+// addOwn adds the flags that no upload has.
+func (f *downloadFlags) addOwn(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.body, "body", "", "`file` to send as the request body, - for standard input; a file:// or s3:// URL is read by the server")
 	fs.StringArrayVar(&f.mirrors, "mirror", nil, "further `URL` of the same content (repeat)")
-	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail)")
 	fs.StringArrayVar(&f.s3Headers, "s3-header", nil, "store a result in S3 with `'Name: value'`, such as 'x-amz-storage-class: GLACIER_IR' (repeat)")
 	addPlainFlags(fs, f.plain, plainDownloadFlags)
 }
@@ -85,7 +90,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
 	f.network.add(cmd)
 	f.places.AddFlags(cmd)
-	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; of a download also sha512, sha384, sha1 or md5")
+	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; also sha512, sha384, sha1 or md5")
 	option.AddWord(cmd, &f.digest, "digest", "", "compute this digest of the content", "sha256")
 	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting transfers", "low", "default", "high")
 	option.AddWord(cmd, &f.cost, "cost-policy", "", "over which networks it may run", "default", "unrestricted-only", "always")

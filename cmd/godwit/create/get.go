@@ -1,4 +1,4 @@
-// Package create has the commands get and put, which create transfers, and their flags.
+// Package create has the commands get, put and cp, which create transfers, and their flags.
 package create
 
 import (
@@ -36,6 +36,8 @@ type getCommand struct {
 	sums        string
 	partial     string
 	base        string
+	// literal: a Metalink is a file like any other.
+	literal bool
 	// checksum has the digest of --checksum, if any.
 	checksum content.Checksums
 	// warned has the warnings printed so far.
@@ -92,22 +94,32 @@ line, as text or as a table, or are JSON.`,
 	fs.StringVarP(&g.folder, "directory-prefix", "P", "", "`folder` for the results, made when there is none")
 	fs.StringVarP(&g.input, "input-file", "i", "", "`file` or URL with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
 	fs.StringVar(&g.base, "base", "", "`URL` that relative URLs in the input file are resolved against")
-	fs.StringVar(&g.sums, "checksum-file", "", "`file` or URL with the checksums of the results, such as SHA256SUMS")
-	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has another version")
-	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "go on from the file that another program has left at the destination")
-	fs.StringVar(&g.partial, "continue-from", "", "`file` with the first bytes, which another program has left")
+	g.addFileFlags(cmd)
 	g.spec.add(cmd)
 	g.Add(cmd)
 	return cmd
 }
 
-// run makes the transfers of the command line or the list, and works on them.
+// addFileFlags adds the flags that concern the result of a download.
+func (g *getCommand) addFileFlags(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringVar(&g.sums, "checksum-file", "", "`file` or URL with the checksums of the results, such as SHA256SUMS")
+	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has another version")
+	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "go on from the file that another program has left at the destination")
+	fs.StringVar(&g.partial, "continue-from", "", "`file` with the first bytes, which another program has left")
+}
+
 func (g *getCommand) run(ctx context.Context, args []string) error {
+	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
+	return g.download(ctx, args)
+}
+
+// download makes the transfers of the command line or the list, and works on them.
+func (g *getCommand) download(ctx context.Context, args []string) error {
 	if err := g.resolveFlags(); err != nil {
 		return err
 	}
 	defer g.unlockStdout()
-	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
 	all, err := g.localRequests(args)
 	if err != nil {
 		return err

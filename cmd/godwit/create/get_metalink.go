@@ -70,7 +70,7 @@ func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, al
 // store.
 func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *downloadRequest) ([]*downloadRequest, error) {
 	url, to := o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl()
-	if !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
+	if g.literal || !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
 		return []*downloadRequest{o}, nil
 	}
 	saved, err := g.document(ctx, s, g.spec.places.Short(o.transfer.GetSource()), o.transfer)

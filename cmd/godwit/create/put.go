@@ -35,6 +35,8 @@ type putCommand struct {
 	submit.Job
 	spec  uploadFlags
 	input string
+	// from is set if cp reads the source from a server.
+	from *serverSource
 }
 
 // uploadFlags are the additional flags of an upload.
@@ -57,6 +59,13 @@ func (f *uploadFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringArrayVarP(&f.form, "form", "F", nil, "part of a form: `name=value`, name=@path for a file, name=<path for the text in one; may end with ;type=MEDIATYPE and ;filename=NAME (repeat)")
 	fs.BoolVar(&f.related, "form-related", false, "send the parts as multipart/related; their names may be empty")
+	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail; an HTTP server decides itself)")
+	f.addOwn(cmd)
+}
+
+// addOwn adds the flags that say how a file is sent.
+func (f *uploadFlags) addOwn(cmd *cobra.Command) {
+	fs := cmd.Flags()
 	words := make([]string, len(remote.Protocols))
 	for i, p := range remote.Protocols {
 		words[i] = string(p)
@@ -69,8 +78,7 @@ func (f *uploadFlags) add(cmd *cobra.Command) {
 	fs.StringArrayVar(&f.allowedHosts, "allow-upload-host", nil, "another `server`, such as https://upload.example.com, to which the URL's server may send content and headers on (repeat)")
 	fs.StringVar(&f.presigned, "presigned", "", "JSON `file` with the signed URLs for s3-presigned: partUrls, completeUrl, abortUrl and objectUrl")
 	fs.Var(&f.partSize, "part-size", "bytes of one request, such as 16M, where there are several (default automatic)")
-	fs.BoolVar(&f.inPlace, "inplace", false, "write to an SFTP server under the final name, for servers that refuse renames or take files away when they are closed")
-	addIfExists(cmd, &f.ifExists, "what to do when the target exists, at s3:// and sftp:// URLs (default fail)")
+	fs.BoolVar(&f.inPlace, "inplace", false, "write to an SFTP or FTP server under the final name, for servers that refuse renames or take files away when they are closed")
 }
 
 // NewPut makes the command that uploads.
@@ -81,8 +89,8 @@ func NewPut(a *cli.App) *cobra.Command {
 		Short: "Upload files or a form, and go on where it was when run again",
 		Long: `Upload SRC to URL. SRC is a path, file:///path, s3://bucket/key, or - for standard
 input, which is kept whole before anything is sent. URL is that of the file to be,
-the one at which the server makes uploads (tus, ietf, gcs), s3://bucket/key, or
-sftp://NAME@HOST/path, also written NAME@HOST:path.
+the one at which the server makes uploads (tus, ietf, gcs), s3://bucket/key, ftp(s)://HOST/path,
+or sftp://NAME@HOST/path, also written NAME@HOST:path.
 With --form there is no SRC: the parts given make a multipart body.
 
 At a URL that ends in a slash files keep their names, so that several go there, and
@@ -134,21 +142,26 @@ func (p *putCommand) run(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		if err := p.checkScopes(all); err != nil {
-			return err
+		return p.submit(ctx, all)
+	})
+}
+
+// submit creates the transfers and works on them.
+func (p *putCommand) submit(ctx context.Context, all []*pb.Transfer) error {
+	if err := p.checkScopes(all); err != nil {
+		return err
+	}
+	return p.Target.With(ctx, p.App, func(s *session.Session) error {
+		if len(all) > 1 {
+			return p.Many(ctx, s, all)
 		}
-		return p.Target.With(ctx, p.App, func(s *session.Session) error {
-			if len(all) > 1 {
-				return p.Many(ctx, s, all)
+		t := all[0]
+		if p.FromStdin {
+			if err := p.spool(ctx, s, t); err != nil {
+				return err
 			}
-			t := all[0]
-			if p.FromStdin {
-				if err := p.spool(ctx, s, t); err != nil {
-					return err
-				}
-			}
-			return p.adviseLocalFile(p.One(ctx, s, t))
-		})
+		}
+		return p.adviseLocalFile(p.One(ctx, s, t))
 	})
 }
 
@@ -182,7 +195,12 @@ func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer
 		if t.Source, err = p.spec.places.Locate(what.source); err != nil {
 			return nil, err
 		}
-		if t.Source.Url, err = sourceURL(t.GetSource().GetUrl(), local); err != nil {
+		if p.from != nil {
+			err = p.from.apply(t)
+		} else {
+			t.Source.Url, err = sourceURL(t.GetSource().GetUrl(), local)
+		}
+		if err != nil {
 			return nil, err
 		}
 	default:
@@ -250,7 +268,7 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 		t.Id = request.DeriveID(formIdentity(form), url)
 		return nil
 	}
-	source, e := locator.ParseLocation(t.GetSource().GetUrl(), "source")
+	source, e := locator.Parse(t.GetSource().GetUrl(), "source")
 	if e != nil {
 		return e
 	}
@@ -270,7 +288,7 @@ func sourceURL(source string, local bool) (string, error) {
 	case locator.SchemeOf(source).IsStore():
 		return source, nil
 	case strings.Contains(source, "://"):
-		return "", failure.Usagef("a source is a path, file:///path or s3://bucket/key")
+		return "", failure.Usagef("a source is a path, file:///path or s3://bucket/key; godwit cp copies from a server")
 	default:
 		abs, err := filepath.Abs(source)
 		if err != nil {
@@ -331,7 +349,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 // adviseLocalFile adds how to send a file of this machine, if a server has refused its path.
 func (p *putCommand) adviseLocalFile(err error) error {
 	code := client.CodeOf(err)
-	if len(p.Target.Servers) == 0 || code != string(errcode.PathDenied) && code != string(errcode.SourceMissing) {
+	if len(p.Target.Servers) == 0 || p.from != nil || code != string(errcode.PathDenied) && code != string(errcode.SourceMissing) {
 		return err
 	}
 	return cli.WithAdvice(err, "Name a file of the server, below one of its file roots; or send one of this machine: godwit put - URL < FILE")

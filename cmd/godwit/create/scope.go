@@ -32,7 +32,7 @@ type condition struct {
 	essential bool
 }
 
-// flagScopes has the conditions of every flag of get and put. A flag without conditions always has
+// flagScopes has the conditions of every flag of get and put, which cp has too. A flag without conditions always has
 // its effect, or is refused where it has none: by the command, or by request.Normalize.
 var flagScopes = map[string][]condition{
 	// The destination.
@@ -82,7 +82,7 @@ var flagScopes = map[string][]condition{
 	"form": nil, "form-related": nil, "protocol": nil, "presigned": nil, "idempotency-key": nil, "repeat-unsafe": nil, "allow-upload-host": nil,
 	"digest-headers": {{use.mayAnnounce, "with the protocols gcs, content-range and s3-presigned, so the server would check nothing", true}},
 	"expect":         {{use.mayAnnounce, "with the protocols gcs, content-range and s3-presigned", false}},
-	"part-size":      {{use.mayHaveParts, "on an upload in one request or over SFTP", false}},
+	"part-size":      {{use.mayHaveParts, "on an upload in one request or to a file server", false}},
 
 	// Scheduling.
 	"id": nil, "priority": nil, "cost-policy": nil, "start-at": nil, "not-before": nil,
@@ -165,19 +165,24 @@ func (u use) namesObject(flag string) bool {
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 
-// uses reports whether any URL at the far end of the transfer has a capability.
+// uses reports whether any URL of the transfer that may name a server has a capability.
 func (u use) uses(has func(locator.Scheme) bool) bool {
 	matches := locator.Where(has)
 	if u.uploads() {
-		return matches(u.GetDestination().GetUrl())
+		return u.sendsTo(has) || locator.SchemeOf(u.GetSource().GetUrl()).HasHost() && matches(u.GetSource().GetUrl())
 	}
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
+}
+
+// sendsTo reports whether the transfer is an upload to a server that has a capability.
+func (u use) sendsTo(has func(locator.Scheme) bool) bool {
+	return u.uploads() && has(locator.SchemeOf(u.GetDestination().GetUrl()))
 }
 
 // canFailIfExists is false for an upload over HTTP with the policy FAIL, which a node cannot tell from
 // the default. Nodes refuse the other policies themselves.
 func (u use) canFailIfExists() bool {
-	return !u.uploads() || !u.uses(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
+	return !u.sendsTo(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 }
 
 // mayAnnounce reports whether the protocol of an upload can have headers that announce its content.
@@ -188,7 +193,7 @@ func (u use) mayAnnounce() bool {
 func (u use) mayHaveParts() bool {
 	protocol := remote.Protocol(u.GetUpload().GetProtocol())
 	whole := protocol == remote.ProtocolPut || protocol == remote.ProtocolPost || u.GetUpload().GetForm() != nil
-	return !whole && !(u.uploads() && u.uses(locator.Scheme.ServesFiles))
+	return !whole && !u.sendsTo(locator.Scheme.ServesFiles)
 }
 
 // checkScopes warns about each flag that has no effect on any transfer of a command, and refuses the

@@ -159,6 +159,10 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 			return acquired{}, err
 		}
 		found, over, err := q.runStep(ctx, got, same)
+		if err == nil && found.done && q.derivedID {
+			found.done, err = sentCurrentVersion(ctx, q.s, got, want)
+			over = !found.done
+		}
 		if err == nil && found.done && q.onlyNewer {
 			found, over, err = q.findResult(ctx, got, want)
 		} else if err == nil && found.done {

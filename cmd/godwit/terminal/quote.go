@@ -26,6 +26,7 @@ var secretShorthand = regexp.MustCompile(`^-[A-Za-z]*[HFux]`)
 // proxies, resolvers, and URLs with a query or with userinfo.
 func mayBeSecret(arg string) bool {
 	name, _, _ := strings.Cut(arg, "=")
+	name = strings.NewReplacer("--source-", "--", "--dest-", "--").Replace(name)
 	if slices.Contains([]string{"--header", "--s3-header", "--form", "--user", "--proxy", "--resolver"}, name) || secretShorthand.MatchString(arg) {
 		return true
 	}

@@ -1211,7 +1211,9 @@ type Upload struct {
 	// send the content and the headers on.
 	AllowedHosts []string `protobuf:"bytes,15,rep,name=allowed_hosts,json=allowedHosts,proto3" json:"allowed_hosts,omitempty"`
 	// Writes to a file server under the final name, without a temporary file.
-	Inplace       bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
+	Inplace bool `protobuf:"varint,16,opt,name=inplace,proto3" json:"inplace,omitempty"`
+	// Output only: the entity tag of a source in S3 or on a web server, as it is being sent.
+	SourceEtag    string `protobuf:"bytes,17,opt,name=source_etag,json=sourceEtag,proto3" json:"source_etag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1356,6 +1358,13 @@ func (x *Upload) GetInplace() bool {
 		return x.Inplace
 	}
 	return false
+}
+
+func (x *Upload) GetSourceEtag() string {
+	if x != nil {
+		return x.SourceEtag
+	}
+	return ""
 }
 
 // Form is a multipart body.
@@ -4860,7 +4869,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xf9\x04\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\x9a\x05\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +
@@ -4880,7 +4889,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"sourceTime\x12\x12\n" +
 	"\x04name\x18\x0e \x01(\tR\x04name\x12#\n" +
 	"\rallowed_hosts\x18\x0f \x03(\tR\fallowedHosts\x12\x18\n" +
-	"\ainplace\x18\x10 \x01(\bR\ainplace\"g\n" +
+	"\ainplace\x18\x10 \x01(\bR\ainplace\x12\x1f\n" +
+	"\vsource_etag\x18\x11 \x01(\tR\n" +
+	"sourceEtag\"g\n" +
 	"\x04Form\x12\x18\n" +
 	"\asubtype\x18\x01 \x01(\tR\asubtype\x12\x1a\n" +
 	"\bboundary\x18\x02 \x01(\tR\bboundary\x12)\n" +
