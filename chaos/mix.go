@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	mathrand "math/rand/v2"
 	"slices"
 	"sync"
@@ -55,6 +56,8 @@ type MixOptions struct {
 	Seed uint64
 	// Duration is how long nemeses strike; Pause the mean time between two.
 	Duration, Pause time.Duration
+	// Faults ends the run before Duration when so many have struck; 0 is no limit.
+	Faults int
 	// Transfers is how many are kept unfinished. Size is that of the greatest
 	// content, in bytes, Rate what an origin sends on one connection, in bytes a
 	// second.
@@ -192,7 +195,8 @@ func (m *mix) strikes(ctx context.Context) error {
 	calm := quietEvery
 	// The first is a kill, so that no mix, however short, is without one.
 	turn := only(history.FaultKill)
-	for time.Since(m.began) < m.opts.Duration && m.fault() == nil {
+	left := cmp.Or(m.opts.Faults, math.MaxInt)
+	for left > 0 && time.Since(m.began) < m.opts.Duration && m.fault() == nil {
 		pause := time.Duration(float64(m.opts.Pause) * (0.4 + 1.2*dice.Float64()))
 		if since := time.Since(m.began); since > calm-quietFor {
 			going.Wait()
@@ -207,6 +211,7 @@ func (m *mix) strikes(ctx context.Context) error {
 			turn = table
 		}
 		if s := m.decide(dice, turn); s != nil {
+			left--
 			going.Go(func() { m.perform(ctx, lasting, s) })
 		}
 		turn = nil

@@ -29,6 +29,10 @@ var Scenarios = []Scenario{
 	{Name: "drain", About: "drain, restart, add and remove nodes", Kinds: []string{"drain", "restart", "join"}},
 	{Name: "partition", About: "cut nodes off from each other, both ways or one, and from the store", Kinds: []string{"cut", "link"}},
 	{Name: "store", About: "have the store lose, refuse, throttle, delay and repeat calls, and be away", Kinds: []string{"store", "cut.store"}},
+	{
+		Name: "outage", About: "have the state store throttle, be slow, be away and refuse expired keys, and kill nodes meanwhile",
+		Kinds: []string{"store.tails", "store.throttle", "store.outage", "store.silent", "store.keys", "kill.fresh"},
+	},
 	{Name: "far", About: "have origins, receivers of uploads and of webhooks misbehave", Kinds: []string{"origin", "far", "receiver"}},
 	{Name: "upload", About: "kill nodes that send uploads", Kinds: []string{"kill", "far"}, Load: mixUpload},
 	{Name: "group", About: "kill nodes under transfer groups, one of which runs its members one by one", Kinds: []string{"kill"}, Load: mixGrouped},

@@ -37,6 +37,7 @@ func run(args []string) (int, error) {
 	name := flags.String("scenario", "mix", "which faults and what load, one of the list below")
 	loopback := flags.Bool("loopback", false, "run all nodes on loopback, as without root, where nothing can cut them off from each other")
 	flags.DurationVar(&o.Duration, "duration", 2*time.Minute, "how long faults are made; then everything must end well")
+	flags.IntVar(&o.Faults, "faults", 0, "stop after this many faults, if that is before -duration; 0 is no limit")
 	flags.DurationVar(&o.Pause, "pause", 4*time.Second, "mean time between two faults")
 	flags.Uint64Var(&o.Seed, "seed", 1, "seed of all decisions of the harness")
 	flags.IntVar(&o.Nodes, "nodes", 0, "how many nodes; 0 is as many as the scenario needs")
