@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"godwit/actors/admission"
 	"godwit/actors/bandwidth"
 	"godwit/actors/job"
 	"godwit/actors/lease"
@@ -70,6 +71,11 @@ type Config struct {
 	// Shortage returns what this node lacks for a transfer, "" for nothing; it may be nil. Links
 	// must be notified of changes.
 	Shortage func(spec *request.Spec) string
+	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
+	// move no work to such a node.
+	Constrained func() bool
+	// Gossip exchanges loads with the other nodes. Without it, the hash alone places transfers.
+	Gossip admission.Gossip
 	// HostConnections is the limit for connections to one host from all transfers together; 32 by
 	// default.
 	HostConnections int

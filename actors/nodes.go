@@ -50,6 +50,11 @@ func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) {
 }
 
 func (s *System) fillStatus(ctx context.Context, n *NodeStatus) {
+	if s.cfg.Gossip != nil {
+		if load, ok := s.cfg.Gossip.Loads()[n.Name]; ok {
+			n.Load = &load
+		}
+	}
 	if st, err := s.statusOf(ctx, n.Member); err == nil {
 		n.Shards = int(st.GetShards())
 		n.Running, n.Queued = int(st.GetTransfers()[string(transfer.PhaseRunning)]), int(st.GetTransfers()[string(transfer.PhaseQueued)])

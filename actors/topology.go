@@ -24,6 +24,8 @@ type NodeStatus struct {
 	Member
 	// Shards is how many it owns; Running and Queued count its transfers.
 	Shards, Running, Queued int
+	// Load is what it has last reported, nil for nothing.
+	Load *placement.Load
 }
 
 // alone is the topology of a node that has no others.

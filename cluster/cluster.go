@@ -326,6 +326,7 @@ func (c *Cluster) keepPublishing() {
 			sleep(c.ctx, c.cfg.Debounce)
 		}
 		if c.ctx.Err() == nil && c.publish() {
+			c.sendLoad() // to new members
 			c.cfg.OnTopology(c.Topology())
 		}
 	}

@@ -147,7 +147,7 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	// Packets hold a few hundred bytes, and compressing each costs more than all
 	// else does.
 	out.EnableCompression = false
-	out.Delegate, out.Events, out.Merge, out.Alive = g, g, g, g
+	out.Delegate, out.Events, out.Merge, out.Alive, out.Ping = g, g, g, g, g
 	out.Logger = log.New(&logWriter{log: g.log, often: g.often}, "", 0)
 	out.Transport = c.Transport
 	return out, nil

@@ -18,6 +18,7 @@ type gossip struct {
 	ours      Meta
 	log       *slog.Logger
 	often     *limiter
+	loads     loadTable
 
 	mu   sync.Mutex
 	meta []byte
@@ -43,11 +44,13 @@ func (g *gossip) NodeMeta(int) []byte {
 	return g.meta
 }
 
-// NotifyMsg implements memberlist.Delegate: leave messages arrive here.
+// NotifyMsg implements memberlist.Delegate: leave messages and loads arrive here.
 func (g *gossip) NotifyMsg(body []byte) {
 	if id := decodeLeaving(body); id != "" {
 		g.instances.left(id)
+		return
 	}
+	g.loads.receive(body)
 }
 
 // GetBroadcasts implements memberlist.Delegate: there are none of ours.
@@ -76,7 +79,10 @@ func (g *gossip) NotifyUpdate(n *memberlist.Node) {
 
 // NotifyLeave implements memberlist.EventDelegate. Whether the node died or left
 // cannot be told from what memberlist hands over; those who leave say so before.
-func (g *gossip) NotifyLeave(n *memberlist.Node) { g.instances.dead(n.Name) }
+func (g *gossip) NotifyLeave(n *memberlist.Node) {
+	g.instances.dead(n.Name)
+	g.loads.forget(n.Name)
+}
 
 // NotifyAlive implements memberlist.AliveDelegate: a foreigner that gossip
 // brings along never becomes a member.

@@ -18,6 +18,7 @@ import (
 	"godwit/actors/lease"
 	"godwit/actors/record"
 	"godwit/cluster"
+	"godwit/cluster/placement"
 	"godwit/node/config"
 	"godwit/node/peers"
 )
@@ -121,6 +122,21 @@ func (m *member) Call(ctx context.Context, to actors.Member, kind string, body [
 		return nil, fmt.Errorf("%w: %w", actors.ErrNotCarriedOut, err)
 	}
 	return answer, err
+}
+
+// SetLoad reports the load of this node to the others.
+func (m *member) SetLoad(load placement.Load) {
+	if m.system.Load() != nil && m.gossip != nil {
+		m.gossip.SetLoad(load)
+	}
+}
+
+// Loads returns the loads that the members have reported.
+func (m *member) Loads() map[string]placement.Load {
+	if m.system.Load() == nil || m.gossip == nil {
+		return nil
+	}
+	return m.gossip.Loads()
 }
 
 // became takes in who the node is now. It does not wait.

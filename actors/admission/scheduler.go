@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/record"
 )
 
 // scheduler decides which waiting jobs run. It has no clock and sends nothing: the slots actor
@@ -21,24 +23,47 @@ type scheduler struct {
 	toAsk     []string
 	// unneeded are hosts for which this node may have a lease that no job needs.
 	unneeded []string
-	// waiting has the jobs that wait for a slot, by rank; delayed those whose time has not come;
-	// blocked those that wait for a connection to their host.
-	waiting, delayed *waiters
-	blocked          map[string]*waiters
-	byID             map[string]*waiter
-	running          map[string]*grant
+	// waiting has the jobs that wait for a slot, blocked those that wait for their host, delayed
+	// those whose time has not come, and held those whose shard is moving.
+	waiting *queue
+	blocked map[string]*queue
+	delayed *waiters
+	held    map[int]*waiters
+	byID    map[string]*waiter
+	running map[string]*grant
+	usage   *usage
 	// perHost is the number of running jobs by host, queued that of jobs that wait for a slot or a
 	// connection, and connections that of connections that running jobs may have open.
 	perHost, queued, connections map[string]int
+	// queuedIn is queued by shard; queuedHighIn counts only jobs of high priority.
+	queuedIn, queuedHighIn map[int]int
 	// busy is until when hosts asked for no requests.
 	busy map[string]time.Time
+	// pending counts the running jobs without a response by host; the slots of silent of them are
+	// lent. The jobs of overdrawn hosts are blocked because they may not borrow a slot.
+	pending   map[string]int
+	silent    int
+	overdrawn map[string]bool
+	// runningHigh counts the running jobs of high priority.
+	runningHigh int
+	freed       freedSlots
+	// meanSize is the average size of the last jobs in bytes, sized their number.
+	meanSize, sized int64
 }
 
-// waiter is a waiting job in one of the heaps; index is its position.
+// freedSlots counts the slots that jobs of high and of other priority have freed.
+type freedSlots struct{ high, other int }
+
+// waiter is a waiting job. It is in the heap in, at the position index; queue is the queue that
+// the heap is part of, or nil.
 type waiter struct {
 	request Request
-	index   int
-	in      *waiters
+	shard   int
+	// since is when it began to wait for a slot.
+	since time.Time
+	index int
+	in    *waiters
+	queue *queue
 }
 
 // hostLease is a limit that expires.
@@ -48,12 +73,14 @@ type hostLease struct {
 }
 
 func newScheduler(slots, hostConnections int) *scheduler {
+	used := &usage{slots: map[account]int{}}
 	return &scheduler{
-		slots: slots, hostConnections: hostConnections,
+		slots: slots, hostConnections: hostConnections, usage: used,
 		byID: map[string]*waiter{}, running: map[string]*grant{}, busy: map[string]time.Time{},
 		perHost: map[string]int{}, queued: map[string]int{}, connections: map[string]int{},
+		queuedIn: map[int]int{}, queuedHighIn: map[int]int{}, pending: map[string]int{}, overdrawn: map[string]bool{},
 		leases: map[string]hostLease{}, asked: map[string]time.Time{},
-		waiting: &waiters{before: (*waiter).before}, delayed: &waiters{before: byTime}, blocked: map[string]*waiters{},
+		waiting: &queue{usage: used}, blocked: map[string]*queue{}, delayed: &waiters{before: byTime}, held: map[int]*waiters{},
 	}
 }
 
@@ -64,7 +91,7 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w}
+	e := &waiter{request: w, shard: record.ShardOf(w.ID)}
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
@@ -91,66 +118,88 @@ func (s *scheduler) remove(id string) bool {
 		return false
 	}
 	delete(s.running, id)
+	s.endPending(w)
+	s.countSlot(w, -1)
 	s.leaveHost(w)
+	if w.high() {
+		s.freed.high++
+	} else {
+		s.freed.other++
+	}
 	return true
 }
 
-// drop removes a waiter from its heap.
+// countSlot counts a slot that a job takes (1) or frees (-1).
+func (s *scheduler) countSlot(g *grant, n int) {
+	if g.high() {
+		s.runningHigh += n
+	}
+	s.usage.add(g.path(), n)
+	s.waiting.reorder(g.path(), n > 0)
+	for _, q := range s.blocked {
+		q.reorder(g.path(), n > 0)
+	}
+}
+
+// drop removes a waiting job.
 func (s *scheduler) drop(e *waiter) {
 	delete(s.byID, e.request.ID)
 	if e.in != s.delayed {
-		s.unqueue(e)
+		s.countQueued(e, -1)
 	}
-	heap.Remove(e.in, e.index)
+	if e.queue == nil {
+		heap.Remove(e.in, e.index)
+		return
+	}
+	e.queue.remove(e)
+	if q := s.blocked[e.request.Host]; q != nil && q.Len() == 0 {
+		delete(s.blocked, e.request.Host)
+	}
 }
 
 // postpone makes a job wait for its time.
 func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 
-// enqueue makes a job wait for a slot. From now on it counts as a job that needs connections to
-// its host.
-func (s *scheduler) enqueue(e *waiter) {
-	s.queued[e.request.Host]++
-	s.requeue(e)
-}
-
-// requeue makes a job wait for a slot again.
-func (s *scheduler) requeue(e *waiter) { heap.Push(s.waiting, e) }
-
-// block makes a job wait for a connection to its host.
-func (s *scheduler) block(e *waiter) {
-	h := s.blocked[e.request.Host]
-	if h == nil {
-		h = &waiters{before: (*waiter).before}
-		s.blocked[e.request.Host] = h
+// countQueued counts a job that begins (1) or ceases (-1) to wait for a slot or a connection.
+func (s *scheduler) countQueued(e *waiter, n int) {
+	addCount(s.queued, e.request.Host, n)
+	addCount(s.queuedIn, e.shard, n)
+	if e.request.high() {
+		addCount(s.queuedHighIn, e.shard, n)
 	}
-	heap.Push(h, e)
 }
 
-// unblock requeues as many blocked jobs as the host has free connections, best first.
+// block makes a job wait for its host.
+func (s *scheduler) block(e *waiter) {
+	q := s.blocked[e.request.Host]
+	if q == nil {
+		q = &queue{usage: s.usage}
+		s.blocked[e.request.Host] = q
+	}
+	q.push(e)
+}
+
+// unblock lets the first blocked job of a host wait for a slot again, if the host has a free
+// connection. The next job follows when this one has left the queue, because the order depends on
+// the slots in use.
 func (s *scheduler) unblock(host string, now time.Time) {
-	h := s.blocked[host]
-	if h == nil {
+	q := s.blocked[host]
+	if q == nil || s.connections[host] >= s.limit(host, now) {
 		return
 	}
-	for room := s.limit(host, now) - s.connections[host]; room > 0 && h.Len() > 0; room-- {
-		s.requeue(heap.Pop(h).(*waiter))
-	}
-	if h.Len() == 0 {
+	s.waiting.push(q.pop(s.highDominates()))
+	if q.Len() == 0 {
 		delete(s.blocked, host)
 	}
 }
+
+// highDominates reports whether jobs of high priority have at least half of the slots.
+func (s *scheduler) highDominates() bool { return 2*s.runningHigh >= s.slots }
 
 // unblockAll calls unblock for every host, since leases may have expired.
 func (s *scheduler) unblockAll(now time.Time) {
 	for host := range s.blocked {
 		s.unblock(host, now)
-	}
-}
-
-func (s *scheduler) unqueue(e *waiter) {
-	if s.queued[e.request.Host]--; s.queued[e.request.Host] == 0 {
-		delete(s.queued, e.request.Host)
 	}
 }
 
@@ -172,35 +221,56 @@ func (s *scheduler) limit(host string, now time.Time) int {
 // admit removes the jobs that may run now from the queue and returns them, best first.
 func (s *scheduler) admit(now time.Time) []Request {
 	for s.delayed.Len() > 0 && !s.delayed.all[0].request.NotBefore.After(now) {
-		s.enqueue(heap.Pop(s.delayed).(*waiter))
+		e := heap.Pop(s.delayed).(*waiter)
+		e.since = now
+		s.countQueued(e, 1)
+		s.waiting.push(e)
+	}
+	for host := range s.overdrawn {
+		if s.mayUseSlot(host) {
+			delete(s.overdrawn, host)
+			s.unblock(host, now)
+		}
 	}
 	var out []Request
 	asked := s.unanswered(now)
-	for s.waiting.Len() > 0 && len(s.running) < s.slots && asked+len(s.toAsk) < s.slots {
-		e := heap.Pop(s.waiting).(*waiter)
-		if until, ok := s.busy[e.request.Host]; ok {
-			if until.After(now) {
-				e.request.NotBefore = until
-				s.unqueue(e)
-				s.unneeded = append(s.unneeded, e.request.Host)
-				s.postpone(e)
-				continue
-			}
-			delete(s.busy, e.request.Host)
-		}
-		if s.mustAsk(e.request.Host, now) || s.connections[e.request.Host] >= s.limit(e.request.Host, now) {
+	for s.waiting.Len() > 0 && s.hasSlot() && asked+len(s.toAsk) < s.slots {
+		e := s.waiting.pop(s.highDominates())
+		switch host := e.request.Host; {
+		case s.held[e.shard] != nil:
+			heap.Push(s.held[e.shard], e)
+		case s.busy[host].After(now):
+			e.request.NotBefore = s.busy[host]
+			s.countQueued(e, -1)
+			s.unneeded = append(s.unneeded, host)
+			s.postpone(e)
+		case !s.mayUseSlot(host):
+			s.overdrawn[host] = true
 			s.block(e)
 			continue
+		case s.mustAsk(host, now) || s.connections[host] >= s.limit(host, now):
+			s.block(e)
+			continue
+		default:
+			s.start(e, now)
+			out = append(out, e.request)
 		}
-		delete(s.byID, e.request.ID)
-		s.unqueue(e)
-		g := &grant{Request: e.request, announced: &ConnectionsChanged{}}
-		s.running[e.request.ID] = g
-		s.perHost[e.request.Host]++
-		s.setOpen(g, 1)
-		out = append(out, e.request)
+		s.unblock(e.request.Host, now)
 	}
 	return out
+}
+
+// start gives a slot to a job that has left the queue.
+func (s *scheduler) start(e *waiter, now time.Time) {
+	delete(s.byID, e.request.ID)
+	delete(s.busy, e.request.Host)
+	s.countQueued(e, -1)
+	g := &grant{Request: e.request, shard: e.shard, since: now, announced: &ConnectionsChanged{}}
+	s.running[g.ID] = g
+	s.perHost[g.Host]++
+	s.pending[g.Host]++
+	s.setOpen(g, 1)
+	s.countSlot(g, 1)
 }
 
 // next returns the time of the next delayed job, zero if there is none.
@@ -221,7 +291,9 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return "the origin " + e.request.Host + " asked to be left alone until " + s.busy[e.request.Host].UTC().Format(time.RFC3339)
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
-	case len(s.running) >= s.slots:
+	case s.held[e.shard] != nil:
+		return "it is moving to another node"
+	case !s.hasSlot() || !s.mayUseSlot(e.request.Host):
 		return "all slots of this node are in use"
 	case s.connections[e.request.Host] >= s.limit(e.request.Host, now):
 		if s.limit(e.request.Host, now) < s.hostConnections {
@@ -248,7 +320,7 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus is larger than any difference of ranks that priorities cause.
+// startedBonus is larger than the difference between the ranks of low and default priority.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {

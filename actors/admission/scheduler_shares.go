@@ -8,6 +8,12 @@ import "time"
 // grant is a running job.
 type grant struct {
 	Request
+	shard int
+	// since is when the job got its slot.
+	since time.Time
+	// responded: its host has responded, and progress is its last report. silent: its slot is lent.
+	responded, silent bool
+	progress          Progress
 	// announced is the last message about how many connections the job may open; open is how many
 	// it may still have.
 	announced *ConnectionsChanged
@@ -52,7 +58,7 @@ func (s *scheduler) leaveHost(g *grant) {
 func (s *scheduler) share(host string, now time.Time) int {
 	jobs := s.perHost[host]
 	if h := s.blocked[host]; h != nil {
-		jobs += min(h.Len(), s.slots-len(s.running))
+		jobs += min(h.Len(), max(0, s.slots-len(s.running)+s.silent))
 	}
 	return max(1, s.limit(host, now)/max(1, jobs))
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"pgregory.net/rapid"
+
+	"godwit/transfer/request"
 )
 
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -180,14 +182,34 @@ func (m *model) mayRun(w Request, now time.Time, hostConnections int) bool {
 	return !w.NotBefore.After(now) && !m.holds[w.Host].After(now) && m.onHost(w.Host) < hostConnections
 }
 
-func (m *model) onHost(host string) int {
-	n := 0
+// count returns the number of running jobs that match.
+func (m *model) count(match func(Request) bool) (n int) {
 	for _, r := range m.running {
-		if r.Host == host {
+		if match(r) {
 			n++
 		}
 	}
 	return n
+}
+
+// precedes reports whether a must get a slot before b.
+func (m *model) precedes(a, b Request, slots int) bool {
+	inGroup := func(w Request) int { return m.count(func(r Request) bool { return r.Group == w.Group }) }
+	onPath := func(w Request) int { return m.count(func(r Request) bool { return r.path() == w.path() }) }
+	switch {
+	case a.high() != b.high():
+		dominant := 2*m.count(func(r Request) bool { return r.high() }) >= slots
+		return a.high() && (!dominant || inGroup(b) > 0 || b.Priority == request.PriorityLow)
+	case a.Group != b.Group:
+		return inGroup(a) < inGroup(b)
+	case onPath(a) != onPath(b):
+		return onPath(a) < onPath(b)
+	}
+	return (&waiter{request: a}).before(&waiter{request: b})
+}
+
+func (m *model) onHost(host string) int {
+	return m.count(func(r Request) bool { return r.Host == host })
 }
 
 // TestSchedulerProperties compares the scheduler with a model under random requests, releases and
@@ -205,7 +227,9 @@ func TestSchedulerProperties(t *testing.T) {
 			"ask": func(t *rapid.T) {
 				w := Request{
 					ID: id.Draw(t, "id"), ReplyTo: shardPID(rapid.IntRange(1, 2).Draw(t, "life")), Host: host.Draw(t, "host"),
-					Rank: at(rapid.IntRange(0, 3).Draw(t, "created")), Started: rapid.Bool().Draw(t, "started"), NotBefore: at(now + rapid.IntRange(-2, 5).Draw(t, "wait")),
+					Group:    rapid.SampledFrom([]string{"", "g1", "g2"}).Draw(t, "group"),
+					Priority: rapid.SampledFrom([]request.Priority{request.PriorityLow, request.PriorityDefault, request.PriorityHigh}).Draw(t, "priority"),
+					Rank:     at(rapid.IntRange(0, 3).Draw(t, "created")), Started: rapid.Bool().Draw(t, "started"), NotBefore: at(now + rapid.IntRange(-2, 5).Draw(t, "wait")),
 				}
 				a.add(w)
 				if has, ok := m.running[w.ID]; ok && has.ReplyTo.Equal(w.ReplyTo) {
@@ -246,18 +270,17 @@ func TestSchedulerProperties(t *testing.T) {
 // checkAdmit checks one call of admit: only jobs that may run are admitted, in order and within
 // all limits, and none of them is left while there is a free slot.
 func checkAdmit(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostConnections int) {
-	var last *waiter
 	for _, w := range a.admit(now) {
 		if _, ok := m.waiting[w.ID]; !ok || !m.mayRun(w, now, hostConnections) {
 			t.Fatalf("%s was admitted and must not run", w.ID)
 		}
 		delete(m.waiting, w.ID)
-		m.running[w.ID] = w
-		next := &waiter{request: w}
-		if last != nil && next.before(last) {
-			t.Fatalf("%s was admitted after %s", w.ID, last.request.ID)
+		for _, other := range m.waiting {
+			if m.mayRun(other, now, hostConnections) && m.precedes(other, w, slots) {
+				t.Fatalf("%+v was passed over for %+v", other, w)
+			}
 		}
-		last = next
+		m.running[w.ID] = w
 	}
 	if len(m.running) > slots {
 		t.Fatalf("%d run with %d slots", len(m.running), slots)
@@ -266,10 +289,6 @@ func checkAdmit(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostCo
 		free := len(m.running) < slots
 		if free && m.mayRun(w, now, hostConnections) {
 			t.Fatalf("%s may run, a slot is free, and it waits", w.ID)
-		}
-		// A job that was overtaken by one of lower rank must have another reason to wait.
-		if last != nil && (&waiter{request: w}).before(last) && m.mayRun(w, now, hostConnections) {
-			t.Fatalf("%s was passed over for %s", w.ID, last.request.ID)
 		}
 		// Time alone will bring it up again.
 		if until := w.NotBefore; until.After(now) && (a.next().IsZero() || a.next().After(latest(until, m.holds[w.Host]))) {

@@ -9,6 +9,7 @@ import (
 	"godwit/actors/scope"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/request"
 )
 
 // Config is the configuration of admission.
@@ -21,6 +22,8 @@ type Config struct {
 	HostConnections int
 	// Ask sends a LeaseRequest to the coordinator of a host on another node.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
+	// Balancing is nil on a node that moves no work to others.
+	Balancing *Balancing
 }
 
 // slots runs the scheduler, and requests leases of connections.
@@ -36,6 +39,12 @@ type slots struct {
 	next, renewal *time.Timer
 	// renewFastUntil is until when leases are renewed more often.
 	renewFastUntil time.Time
+	// tick is the timer for onTick, or nil; tickSoon: it was set to tickInterval.
+	tick     *time.Timer
+	tickSoon bool
+	balancer *balancer
+	// proposed has the owner that the hash proposes for each shard.
+	proposed []string
 }
 
 // Messages to slots, and what it answers.
@@ -47,8 +56,11 @@ type (
 		ReplyTo *actor.PID
 		// Host is the host that the job connects to.
 		Host string
-		// Rank orders waiting jobs: the earliest runs first. Jobs that have Started before come
-		// before all others, because they hold storage.
+		// Group is the job's transfer group. All jobs without one count as one group.
+		Group    string
+		Priority request.Priority
+		// Rank orders the jobs of a group and host: the earliest runs first. Jobs that have Started
+		// before take precedence, because they hold storage.
 		Rank    time.Time
 		Started bool
 		// NotBefore is the earliest time at which the job may run.
@@ -80,6 +92,19 @@ type (
 		ID    string
 		Needs bool
 	}
+	// Progress is the regular report of a running job whose host has responded.
+	Progress struct {
+		ID       string
+		Priority request.Priority
+		// Size and Remaining are in bytes; Size is negative if it is not known.
+		Size, Remaining int64
+		// Resumable: the job can be stopped and resumed without loss. Left is then an estimate of
+		// the time that it still needs.
+		Resumable bool
+		Left      time.Duration
+	}
+	// Preempt asks a running job to release its slot and to request one again.
+	Preempt struct{ ID string }
 	// HostBusy reports that a host asked for no requests until a given time.
 	HostBusy struct {
 		Host  string
@@ -100,6 +125,7 @@ type (
 	}
 	// slotDue is sent when the time of the next delayed job has come.
 	slotDue struct{}
+	tickDue struct{}
 )
 
 // NewSlots returns the producer of the actor that manages the slots of a node. It must receive
@@ -119,6 +145,7 @@ func NewSlots(cfg Config) actor.Producer {
 func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
 	s.scheduler.clustered = s.coordinator.clustered()
+	s.balancer = newBalancer()
 	stop(&s.next)
 }
 
@@ -130,6 +157,7 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scope.Stop()
 		stop(&s.next)
 		stop(&s.renewal)
+		stop(&s.tick)
 	case *Request:
 		s.scheduler.add(*msg)
 		s.admit(ctx)
@@ -148,6 +176,16 @@ func (s *slots) Receive(ctx actor.Context) {
 		s.scheduler.setBusy(msg.Host, msg.Until)
 	case *slotDue:
 		s.admit(ctx)
+	case *Progress:
+		if s.scheduler.setProgress(msg) && len(s.scheduler.overdrawn) > 0 {
+			s.admit(ctx)
+		}
+	case *tickDue:
+		s.onTick(ctx)
+	case *Place:
+		ctx.Respond(&Placed{Node: s.place(time.Now())})
+	case *giftsRefused:
+		s.onGiftsRefused(ctx, msg)
 	case *Reset:
 		s.reset()
 	case *Explain:
@@ -185,6 +223,37 @@ func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	s.scheduler.hostConnections, s.scheduler.clustered = s.coordinator.staticShare(), s.coordinator.clustered()
 	s.renewFast(ctx, rebalanceTime)
 	s.renew(ctx)
+	s.proposeOwners()
+	if s.cfg.Balancing != nil && !s.tickSoon {
+		s.onTick(ctx) // the others need a first load
+	}
+}
+
+// onTick does what depends on how long jobs have run or waited.
+func (s *slots) onTick(ctx actor.Context) {
+	stop(&s.tick)
+	s.tickSoon = false
+	now := time.Now()
+	s.scheduler.markSilent(now)
+	for _, g := range s.scheduler.preempt(now) {
+		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
+	}
+	if s.cfg.Balancing != nil && s.proposed != nil {
+		s.balance(ctx, now)
+	}
+	s.admit(ctx)
+}
+
+// scheduleTick sets the timer for onTick. An idle node without peers needs none.
+func (s *slots) scheduleTick(ctx actor.Context) {
+	switch busy := len(s.scheduler.running)+len(s.scheduler.queued) > 0; {
+	case s.tickSoon:
+	case busy || s.balancer.active(time.Now()):
+		stop(&s.tick)
+		s.tick, s.tickSoon = scope.SendLater(ctx, tickInterval, &tickDue{}), true
+	case s.tick == nil && s.cfg.Balancing != nil && s.coordinator.clustered():
+		s.tick = scope.SendLater(ctx, idleInterval, &tickDue{})
+	}
 }
 
 // admit starts the jobs that may run now. Leases that this node grants to itself may allow more.
@@ -197,6 +266,7 @@ func (s *slots) admit(ctx actor.Context) {
 		again = s.demand(ctx, s.scheduler.takeUrgent(now))
 	}
 	s.announceShares(ctx)
+	s.scheduleTick(ctx)
 	stop(&s.next)
 	if next := s.scheduler.next(); !next.IsZero() {
 		s.next = scope.SendLater(ctx, time.Until(next), &slotDue{})

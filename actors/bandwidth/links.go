@@ -117,6 +117,19 @@ func (l *Links) Decide(host string, d request.Direction, cost request.CostPolicy
 	return link.Decision{}
 }
 
+// NodeRate returns the node's own limit for downloads in bytes per second, 0 for none, and reports
+// whether its timetable stops them now.
+func (l *Links) NodeRate() (rate int64, closed bool) {
+	now := l.current.Load()
+	if now == nil || now.node == nil {
+		return 0, false
+	}
+	if rate = now.node.rateAt(time.Now(), request.Download); rate == link.Unlimited {
+		return 0, false
+	}
+	return rate, rate == 0
+}
+
 // linksTo returns the links for bytes from or to a host.
 func (l *linkSet) linksTo(host string) []*linkState {
 	out := make([]*linkState, 0, 2)

@@ -82,7 +82,7 @@ func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 	}
 	ctx.Send(t.cfg.Admission, &admission.Request{
 		ID: t.ID, ReplyTo: t.Reports, Host: places.Host(t.state.Spec.RemoteURL()),
-		Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
+		Priority: t.state.Spec.Priority, Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
 	})
 }
 

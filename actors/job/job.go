@@ -71,6 +71,8 @@ type job struct {
 	memory *fetch.Memory
 	// syncing: the slot was released early, and the transfer is counted in Config.Syncing.
 	syncing bool
+	// response is the basis for the speed in reports to admission.
+	response firstResponse
 
 	rec   *record.Transfer
 	epoch uint64
@@ -296,6 +298,9 @@ func (t *job) onEvent(ctx actor.Context, msg *eventReported) {
 	raisePanic(msg.event)
 	t.reportBusyHost(ctx, msg.event)
 	_ = t.apply(ctx, msg.event)
+	if runs(msg.event) {
+		t.reportProgress(ctx, true)
+	}
 	if _, stored := msg.event.(transfer.PartStored); stored {
 		t.releaseSlotEarly(ctx)
 	}

@@ -35,6 +35,8 @@ func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 		t.onGranted(ctx, msg)
 	case *admission.ConnectionsChanged:
 		t.onShare(ctx, msg)
+	case *admission.Preempt:
+		t.onPreempt(ctx)
 	case *TurnRevoked:
 		t.onTurnRevoked(ctx)
 	}

@@ -19,10 +19,11 @@ type outline struct {
 	size                   int64
 	waits, whileAttached   bool
 	far, labels            string
+	priority               request.Priority
 }
 
 func outlineOf(s *transfer.State) outline {
-	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.RemoteURL(), request.LabelText(s.Spec.Labels)}
+	return outline{s.Phase.Status(), !s.Acknowledged.IsZero(), s.WakeAt(), s.Spec.Group, s.Spec.CompletionGroup, s.Size(), s.Waits(), s.Spec.WhileAttached, s.Spec.RemoteURL(), request.LabelText(s.Spec.Labels), s.Spec.Priority}
 }
 
 // visibleState returns the state to show. The end of a transfer is not shown before it is
@@ -90,6 +91,7 @@ func (t *job) onTick(ctx actor.Context) {
 	if t.hasProgress() {
 		t.run.Sample()
 		t.checkLinks(ctx)
+		t.reportProgress(ctx, false)
 		t.publish(ctx)
 	}
 }

@@ -70,6 +70,8 @@ type Keeper struct {
 	conflicts int
 	// settled: nothing is left to do for the current table and topology.
 	settled bool
+	// giving are the shards that this node gives away, with their recipients.
+	giving map[int]Owner
 }
 
 // updates are the changes that Run has not handled yet.
@@ -81,6 +83,8 @@ type updates struct {
 	finished        []finished
 	// tableChanged: the table in the store may be new.
 	tableChanged bool
+	// gifts are the calls of Give.
+	gifts []gift
 }
 
 type finished struct {
@@ -164,6 +168,7 @@ func (k *Keeper) reconcile(ctx context.Context) time.Duration {
 	}
 	k.settled, k.unsettled = false, time.Now()
 	view, doubts := k.view(ctx, topology)
+	doubts = k.addGifts(view, topology) || doubts
 	k.applyTable(view)
 	plan, wanted := k.shards.Plan(k.table, view)
 	if wanted {
@@ -197,7 +202,7 @@ func (k *Keeper) takeUpdates() (topology *placement.Topology, changed bool) {
 		k.shards.Finished(f.shard, f.number)
 	}
 	topology, changed = k.updates.topology, k.updates.tableChanged
-	k.settled = k.settled && !k.updates.topologyChanged && len(k.updates.finished) == 0
+	k.settled = k.settled && !k.updates.topologyChanged && len(k.updates.finished)+len(k.updates.gifts) == 0
 	k.updates.finished, k.updates.tableChanged, k.updates.topologyChanged = nil, false, false
 	return topology, changed
 }

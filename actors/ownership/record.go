@@ -28,8 +28,11 @@ func encode(t Table, last *recordpb.Owners) ([]byte, *recordpb.Owners, error) {
 		}
 		return at
 	}
-	for _, row := range t {
+	for n, row := range t {
 		rec.Owner, rec.Next = append(rec.Owner, position(row.Owner)), append(rec.Next, position(row.Next))
+		if row.Lent {
+			rec.Lent = append(rec.Lent, uint32(n))
+		}
 	}
 	body, err := proto.Marshal(rec)
 	if err != nil {
@@ -57,7 +60,12 @@ func decode(body []byte, shards int) (Table, *recordpb.Owners, error) {
 		if owner >= len(owners) || next >= len(owners) {
 			return nil, nil, fmt.Errorf("the record %q names a node that it does not have", Key)
 		}
-		t[n] = Row{owners[owner], owners[next]}
+		t[n] = Row{Owner: owners[owner], Next: owners[next]}
+	}
+	for _, n := range rec.GetLent() {
+		if int(n) < shards {
+			t[n].Lent = true
+		}
 	}
 	return t, rec, nil
 }

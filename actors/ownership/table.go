@@ -18,7 +18,12 @@ func (o Owner) Record() *recordpb.Owner {
 var Nobody Owner
 
 // Row has the owner of a shard and the one that gets it next.
-type Row struct{ Owner, Next Owner }
+type Row struct {
+	Owner, Next Owner
+	// Lent: the owner received the shard because it had room for its work. The proposed owner does
+	// not request it.
+	Lent bool
+}
 
 // Table has one row per shard.
 type Table []Row
@@ -38,6 +43,8 @@ type View struct {
 	// Yields reports whether this node must release a shard without a request, and not acquire it
 	// again.
 	Yields func(shard int) bool
+	// Recipients are the nodes that get the shards which this node gives away; see [Keeper.Give].
+	Recipients map[int]Owner
 }
 
 // heirs returns the owners in a table that are alive. Other members may not have written their
@@ -154,7 +161,7 @@ func (h *HeldShards) planRow(row *Row, n int, v *View) {
 		if !wanted {
 			row.Next = Nobody
 		}
-	case wanted && (row.Next == Nobody || v.Ended(row.Next)) && v.Reachable(row.Owner):
+	case wanted && !row.Lent && (row.Next == Nobody || v.Ended(row.Next)) && v.Reachable(row.Owner):
 		row.Next = h.self
 	}
 }
@@ -165,6 +172,11 @@ func (h *HeldShards) planOwn(row *Row, n int, v *View) {
 		row.Next = Nobody
 	}
 	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {
-		*row = Row{Owner: row.Next}
+		to, given := v.Recipients[n]
+		if !given || row.Next != Nobody {
+			*row = Row{Owner: row.Next}
+			return
+		}
+		*row = Row{Owner: to, Lent: to.Node != v.Proposed[n]}
 	}
 }

@@ -57,6 +57,8 @@ func (r *registry) receiveSets(ctx actor.Context) {
 		r.onMembers(ctx, msg)
 	case *lease.ReportRunning:
 		r.onReportRunning(ctx)
+	case *shard.MayMove:
+		r.onMayMove(ctx, msg)
 	case *Status:
 		r.onStatus(ctx)
 	case *ordersReceived:

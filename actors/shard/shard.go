@@ -140,7 +140,11 @@ func (s *shard) Receive(ctx actor.Context) {
 	case *admission.Granted:
 		s.onGranted(ctx, msg)
 	case *admission.ConnectionsChanged:
-		s.onShare(ctx, msg)
+		s.toRunning(ctx, msg.ID, msg)
+	case *admission.Preempt:
+		s.toRunning(ctx, msg.ID, msg)
+	case *MayMove:
+		ctx.Respond(s.mayMove(msg.Resumable))
 	case *job.Changed:
 		s.onChanged(ctx, msg)
 	case *message.Answer:
@@ -270,8 +274,9 @@ func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
 	s.deliver(ctx, t, msg, nil)
 }
 
-func (s *shard) onShare(ctx actor.Context, msg *admission.ConnectionsChanged) {
-	t, ok := s.transfers[msg.ID]
+// toRunning passes a message from admission to a transfer that has a slot.
+func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
+	t, ok := s.transfers[id]
 	if ok && (t.pid != nil && !t.stopping || len(t.held) > 0) { // the grant may be held
 		s.deliver(ctx, t, msg, nil)
 	}

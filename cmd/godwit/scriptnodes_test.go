@@ -31,6 +31,7 @@ func newScriptNodes() *scriptNodes {
 		{
 			Name: "n1", State: pb.Node_ALIVE, ApiAddr: "10.0.0.1:7480", RemoteAddr: "10.0.0.1:7481", GossipAddr: "10.0.0.1:7482",
 			Epoch: 3, Shards: 341, Transfers: &pb.NodeTransfers{Running: 2, Queued: 9}, Version: "v1.2.3",
+			Load: &pb.NodeLoad{Slots: 32, FreeSlots: 30},
 		},
 		{Name: "n2", State: pb.Node_ALIVE, Cordoned: &yes, ApiAddr: "10.0.0.2:7480", Epoch: 12, Shards: 1, Transfers: &pb.NodeTransfers{}, Version: "v1.2.3"},
 		{Name: "n3", State: pb.Node_DEAD, Epoch: 1},

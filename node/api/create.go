@@ -9,7 +9,6 @@ import (
 	"net/http"
 
 	"connectrpc.com/connect"
-	"github.com/oklog/ulid/v2"
 
 	"godwit/actors/record"
 	"godwit/actors/tracing"
@@ -64,7 +63,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		spec.Traceparent = tracing.Normalize(header.Get("Traceparent"))
 	}
 	if spec.ID == "" {
-		spec.ID = ulid.Make().String()
+		spec.ID = s.engine.NewID(ctx)
 	}
 	made := ""
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {

@@ -19,6 +19,8 @@ import (
 // Engine is what the API needs of the system that runs transfers. Its errors
 // are *[errcode.Error], or those of a context that ended.
 type Engine interface {
+	// NewID returns an id for a transfer whose creator has named none.
+	NewID(ctx context.Context) string
 	// Create takes a normalized spec. It is idempotent by id; the bool tells
 	// whether the transfer is new.
 	Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error)

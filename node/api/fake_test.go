@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/oklog/ulid/v2"
+
 	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/actors/watch"
@@ -44,6 +46,8 @@ func newFake() *fakeEngine {
 }
 
 var fakeEpoch = time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
+
+func (*fakeEngine) NewID(context.Context) string { return ulid.Make().String() }
 
 func (f *fakeEngine) Create(_ context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error) {
 	f.mu.Lock()

@@ -2967,6 +2967,9 @@ components:
           type: string
         gossipAddr:
           type: string
+        load:
+          $ref: '#/components/schemas/NodeLoad'
+          description: Absent for a node that does not report its load, such as one of an earlier version.
         name:
           type: string
         remoteAddr:
@@ -2987,6 +2990,25 @@ components:
           $ref: '#/components/schemas/NodeTransfers'
         version:
           type: string
+      type: object
+    NodeLoad:
+      description: NodeLoad is the load that a node has last reported to the others.
+      properties:
+        freeSlots:
+          format: int32
+          type: integer
+        slots:
+          description: How many transfers the node runs at a time, and how many of these slots are free.
+          format: int32
+          type: integer
+        waiting:
+          description: Transfers that wait only for a slot or for a connection to their host.
+          format: int32
+          type: integer
+        waitingHigh:
+          description: Those of them with the priority HIGH.
+          format: int32
+          type: integer
       type: object
     NodeTransfers:
       description: NodeTransfers counts the transfers of a node.

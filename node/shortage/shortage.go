@@ -96,6 +96,12 @@ func covers(folders []string, path string) bool {
 	})
 }
 
+// Any reports whether the node is short of anything.
+func (s *Watcher) Any() bool {
+	now := s.now.Load()
+	return now != nil && (now.memory || len(now.folders) > 0)
+}
+
 // Why says what a transfer must wait for, "" if it need not.
 func (s *Watcher) Why(spec *request.Spec) string {
 	now := s.now.Load()

@@ -20,6 +20,9 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 		Transfers:  &pb.NodeTransfers{Running: int32(n.Running), Queued: int32(n.Queued)},
 		Version:    n.Version,
 	}
+	if l := n.Load; l != nil {
+		m.Load = &pb.NodeLoad{Slots: int32(l.Slots), FreeSlots: int32(l.Free()), Waiting: int32(l.Waiting), WaitingHigh: int32(l.WaitingHigh)}
+	}
 	if n.Cordoned {
 		m.Cordoned = &n.Cordoned
 	}

@@ -173,7 +173,7 @@ func (m *Members) sort(s State) {
 func (s State) rank(e *entry) int64 {
 	place, moved := s.Places[e.ID]
 	if !moved {
-		place = e.Created.UnixNano()
+		return e.Created.UnixNano() + int64(request.Offset(e.Priority))
 	}
 	return place + penalty(e)
 }

@@ -129,7 +129,17 @@ func ranksBetween(order []*entry, from, to int) []int64 {
 	return ranks
 }
 
-func penalty(e *entry) int64 { return int64(request.Penalty(e.Priority)) }
+// penalty returns the difference between the rank of a moved member and its recorded place. The
+// values are part of the format of records.
+func penalty(e *entry) int64 {
+	switch e.Priority {
+	case request.PriorityHigh:
+		return 0
+	case request.PriorityLow:
+		return int64(30 * time.Minute)
+	}
+	return int64(10 * time.Minute)
+}
 
 func refuse(code errcode.Code, id, why string) *errcode.Error {
 	return &errcode.Error{Code: code, Op: "move", Subject: id, Message: why}

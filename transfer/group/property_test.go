@@ -243,8 +243,8 @@ func (q *randomGroup) drain() {
 	}
 }
 
-// With a constant stream of members of higher priority, every other member still gets its turn, no
-// later than its penalty.
+// With a constant stream of members of default priority, a member of low priority still gets its
+// turn.
 func TestNoStarvation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := newRandomGroup(t)
@@ -253,13 +253,13 @@ func TestNoStarvation(t *testing.T) {
 		q.members.Put(Member{ID: "old", Priority: request.PriorityLow, Created: q.now, Status: Waiting})
 		takes := time.Duration(rapid.IntRange(30, 100).Draw(t, "seconds")) * time.Second
 		for i := range 200 {
-			q.members.Put(Member{ID: fmt.Sprintf("high%d", i), Priority: request.PriorityHigh, Created: q.now, Status: Waiting})
+			q.members.Put(Member{ID: fmt.Sprintf("new%d", i), Priority: request.PriorityDefault, Created: q.now, Status: Waiting})
 			q.plan()
 			q.now = q.now.Add(takes)
 			for id := range q.members.turns {
 				q.members.Remove(id)
 				if id == "old" {
-					if waited := q.now.Sub(begin); waited > 30*time.Minute+2*takes {
+					if waited := q.now.Sub(begin); waited > 20*time.Minute+2*takes {
 						t.Fatalf("it waited %v", waited)
 					}
 					return

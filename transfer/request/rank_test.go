@@ -16,9 +16,9 @@ func TestRank(t *testing.T) {
 		"default before low":      {PriorityDefault, PriorityLow, 0, true},
 		"older before newer":      {PriorityLow, PriorityLow, 1, true},
 		"new high before default": {PriorityDefault, PriorityHigh, 9, false},
-		"old default before high": {PriorityDefault, PriorityHigh, 11, true},
+		"high before old default": {PriorityDefault, PriorityHigh, 1e6, false},
 		"old low before default":  {PriorityLow, PriorityDefault, 21, true},
-		"old low before high":     {PriorityLow, PriorityHigh, 31, true},
+		"high before old low":     {PriorityLow, PriorityHigh, 1e6, false},
 		"unknown is default":      {"", PriorityLow, 0, true},
 	} {
 		if before := Rank(tc.first, at(0)).Before(Rank(tc.second, at(tc.later))); before != tc.before {

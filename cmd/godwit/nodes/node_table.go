@@ -11,13 +11,21 @@ import (
 
 func nodeTable(a *cli.App, w io.Writer, nodes []*pb.Node) {
 	tb := a.NewTable(w, 1, stateColors)
-	tb.Add("NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH")
+	tb.Add("NAME", "STATE", "SHARDS", "RUNNING", "QUEUED", "API", "VERSION", "EPOCH", "FREE")
 	for _, n := range nodes {
 		tb.Add(n.GetName(), stateText(n),
 			fmt.Sprint(n.GetShards()), fmt.Sprint(n.GetTransfers().GetRunning()), fmt.Sprint(n.GetTransfers().GetQueued()),
-			terminal.OrDash(n.GetApiAddr()), terminal.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()))
+			terminal.OrDash(n.GetApiAddr()), terminal.OrDash(n.GetVersion()), fmt.Sprint(n.GetEpoch()), terminal.OrDash(freeSlots(n)))
 	}
 	tb.Print(w)
+}
+
+// freeSlots returns the free and the total slots of a node, "" if it reports no load.
+func freeSlots(n *pb.Node) string {
+	if n.GetLoad() == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
 }
 
 // stateText is the state, and that a node is given nothing new.
@@ -39,6 +47,7 @@ func nodeDetails(w io.Writer, n *pb.Node) {
 		{"epoch", fmt.Sprint(n.GetEpoch())},
 		{"shards", fmt.Sprint(n.GetShards())},
 		{"transfers", fmt.Sprintf("%d running, %d queued", n.GetTransfers().GetRunning(), n.GetTransfers().GetQueued())},
+		{"free", freeSlots(n)},
 		{"api", n.GetApiAddr()},
 		{"remote", n.GetRemoteAddr()},
 		{"gossip", n.GetGossipAddr()},

@@ -98,7 +98,9 @@ type Node struct {
 	Transfers *NodeTransfers `protobuf:"bytes,8,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Version   string         `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
 	// True while it is given nothing new; absent otherwise.
-	Cordoned      *bool `protobuf:"varint,10,opt,name=cordoned,proto3,oneof" json:"cordoned,omitempty"`
+	Cordoned *bool `protobuf:"varint,10,opt,name=cordoned,proto3,oneof" json:"cordoned,omitempty"`
+	// Absent for a node that does not report its load, such as one of an earlier version.
+	Load          *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,6 +205,85 @@ func (x *Node) GetCordoned() bool {
 	return false
 }
 
+func (x *Node) GetLoad() *NodeLoad {
+	if x != nil {
+		return x.Load
+	}
+	return nil
+}
+
+// NodeLoad is the load that a node has last reported to the others.
+type NodeLoad struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many transfers the node runs at a time, and how many of these slots are free.
+	Slots     int32 `protobuf:"varint,1,opt,name=slots,proto3" json:"slots,omitempty"`
+	FreeSlots int32 `protobuf:"varint,2,opt,name=free_slots,json=freeSlots,proto3" json:"free_slots,omitempty"`
+	// Transfers that wait only for a slot or for a connection to their host.
+	Waiting int32 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// Those of them with the priority HIGH.
+	WaitingHigh   int32 `protobuf:"varint,4,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeLoad) Reset() {
+	*x = NodeLoad{}
+	mi := &file_godwit_v1_cluster_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeLoad) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeLoad) ProtoMessage() {}
+
+func (x *NodeLoad) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_cluster_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
+func (*NodeLoad) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *NodeLoad) GetSlots() int32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetFreeSlots() int32 {
+	if x != nil {
+		return x.FreeSlots
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetWaiting() int32 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *NodeLoad) GetWaitingHigh() int32 {
+	if x != nil {
+		return x.WaitingHigh
+	}
+	return 0
+}
+
 // NodeTransfers counts the transfers of a node.
 type NodeTransfers struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -214,7 +295,7 @@ type NodeTransfers struct {
 
 func (x *NodeTransfers) Reset() {
 	*x = NodeTransfers{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[1]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +307,7 @@ func (x *NodeTransfers) String() string {
 func (*NodeTransfers) ProtoMessage() {}
 
 func (x *NodeTransfers) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[1]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +320,7 @@ func (x *NodeTransfers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeTransfers.ProtoReflect.Descriptor instead.
 func (*NodeTransfers) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{1}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *NodeTransfers) GetRunning() int32 {
@@ -279,7 +360,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[2]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -291,7 +372,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[2]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -304,7 +385,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Link) GetName() string {
@@ -376,7 +457,7 @@ type LinkBudget struct {
 
 func (x *LinkBudget) Reset() {
 	*x = LinkBudget{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[3]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -388,7 +469,7 @@ func (x *LinkBudget) String() string {
 func (*LinkBudget) ProtoMessage() {}
 
 func (x *LinkBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[3]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -401,7 +482,7 @@ func (x *LinkBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkBudget.ProtoReflect.Descriptor instead.
 func (*LinkBudget) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LinkBudget) GetBytes() int64 {
@@ -444,7 +525,7 @@ type LinkOpening struct {
 
 func (x *LinkOpening) Reset() {
 	*x = LinkOpening{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[4]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +537,7 @@ func (x *LinkOpening) String() string {
 func (*LinkOpening) ProtoMessage() {}
 
 func (x *LinkOpening) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[4]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +550,7 @@ func (x *LinkOpening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkOpening.ProtoReflect.Descriptor instead.
 func (*LinkOpening) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LinkOpening) GetTime() *timestamppb.Timestamp {
@@ -501,7 +582,7 @@ type ListLinksRequest struct {
 
 func (x *ListLinksRequest) Reset() {
 	*x = ListLinksRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[5]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +594,7 @@ func (x *ListLinksRequest) String() string {
 func (*ListLinksRequest) ProtoMessage() {}
 
 func (x *ListLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[5]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +607,7 @@ func (x *ListLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLinksRequest.ProtoReflect.Descriptor instead.
 func (*ListLinksRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 type ListLinksResponse struct {
@@ -538,7 +619,7 @@ type ListLinksResponse struct {
 
 func (x *ListLinksResponse) Reset() {
 	*x = ListLinksResponse{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[6]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -550,7 +631,7 @@ func (x *ListLinksResponse) String() string {
 func (*ListLinksResponse) ProtoMessage() {}
 
 func (x *ListLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[6]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -563,7 +644,7 @@ func (x *ListLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLinksResponse.ProtoReflect.Descriptor instead.
 func (*ListLinksResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListLinksResponse) GetLinks() []*Link {
@@ -586,7 +667,7 @@ type OpenLinkRequest struct {
 
 func (x *OpenLinkRequest) Reset() {
 	*x = OpenLinkRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[7]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +679,7 @@ func (x *OpenLinkRequest) String() string {
 func (*OpenLinkRequest) ProtoMessage() {}
 
 func (x *OpenLinkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[7]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +692,7 @@ func (x *OpenLinkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenLinkRequest.ProtoReflect.Descriptor instead.
 func (*OpenLinkRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OpenLinkRequest) GetName() string {
@@ -643,7 +724,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[8]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +736,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[8]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +749,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 type ListNodesResponse struct {
@@ -680,7 +761,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[9]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +773,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[9]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +786,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -724,7 +805,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[10]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +817,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[10]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +830,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -768,7 +849,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[11]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +861,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[11]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +874,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DrainNodeRequest) GetName() string {
@@ -812,7 +893,7 @@ type CordonNodeRequest struct {
 
 func (x *CordonNodeRequest) Reset() {
 	*x = CordonNodeRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[12]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +905,7 @@ func (x *CordonNodeRequest) String() string {
 func (*CordonNodeRequest) ProtoMessage() {}
 
 func (x *CordonNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[12]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +918,7 @@ func (x *CordonNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNodeRequest.ProtoReflect.Descriptor instead.
 func (*CordonNodeRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CordonNodeRequest) GetName() string {
@@ -856,7 +937,7 @@ type UncordonNodeRequest struct {
 
 func (x *UncordonNodeRequest) Reset() {
 	*x = UncordonNodeRequest{}
-	mi := &file_godwit_v1_cluster_proto_msgTypes[13]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +949,7 @@ func (x *UncordonNodeRequest) String() string {
 func (*UncordonNodeRequest) ProtoMessage() {}
 
 func (x *UncordonNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_cluster_proto_msgTypes[13]
+	mi := &file_godwit_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +962,7 @@ func (x *UncordonNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncordonNodeRequest.ProtoReflect.Descriptor instead.
 func (*UncordonNodeRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UncordonNodeRequest) GetName() string {
@@ -895,7 +976,7 @@ var File_godwit_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa2\x03\n" +
+	"\x17godwit/v1/cluster.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x03\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12+\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x15.godwit.v1.Node.StateR\x05state\x12\x19\n" +
@@ -909,14 +990,21 @@ const file_godwit_v1_cluster_proto_rawDesc = "" +
 	"\ttransfers\x18\b \x01(\v2\x18.godwit.v1.NodeTransfersR\ttransfers\x12\x18\n" +
 	"\aversion\x18\t \x01(\tR\aversion\x12\x1f\n" +
 	"\bcordoned\x18\n" +
-	" \x01(\bH\x00R\bcordoned\x88\x01\x01\"N\n" +
+	" \x01(\bH\x00R\bcordoned\x88\x01\x01\x12'\n" +
+	"\x04load\x18\v \x01(\v2\x13.godwit.v1.NodeLoadR\x04load\"N\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ALIVE\x10\x01\x12\f\n" +
 	"\bDRAINING\x10\x02\x12\v\n" +
 	"\aSUSPECT\x10\x03\x12\b\n" +
 	"\x04DEAD\x10\x04B\v\n" +
-	"\t_cordoned\"A\n" +
+	"\t_cordoned\"|\n" +
+	"\bNodeLoad\x12\x14\n" +
+	"\x05slots\x18\x01 \x01(\x05R\x05slots\x12\x1d\n" +
+	"\n" +
+	"free_slots\x18\x02 \x01(\x05R\tfreeSlots\x12\x18\n" +
+	"\awaiting\x18\x03 \x01(\x05R\awaiting\x12!\n" +
+	"\fwaiting_high\x18\x04 \x01(\x05R\vwaitingHigh\"A\n" +
 	"\rNodeTransfers\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\x05R\arunning\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x05R\x06queued\"\x99\x02\n" +
@@ -986,57 +1074,59 @@ func file_godwit_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_godwit_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_godwit_v1_cluster_proto_goTypes = []any{
 	(Node_State)(0),               // 0: godwit.v1.Node.State
 	(*Node)(nil),                  // 1: godwit.v1.Node
-	(*NodeTransfers)(nil),         // 2: godwit.v1.NodeTransfers
-	(*Link)(nil),                  // 3: godwit.v1.Link
-	(*LinkBudget)(nil),            // 4: godwit.v1.LinkBudget
-	(*LinkOpening)(nil),           // 5: godwit.v1.LinkOpening
-	(*ListLinksRequest)(nil),      // 6: godwit.v1.ListLinksRequest
-	(*ListLinksResponse)(nil),     // 7: godwit.v1.ListLinksResponse
-	(*OpenLinkRequest)(nil),       // 8: godwit.v1.OpenLinkRequest
-	(*ListNodesRequest)(nil),      // 9: godwit.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),     // 10: godwit.v1.ListNodesResponse
-	(*GetNodeRequest)(nil),        // 11: godwit.v1.GetNodeRequest
-	(*DrainNodeRequest)(nil),      // 12: godwit.v1.DrainNodeRequest
-	(*CordonNodeRequest)(nil),     // 13: godwit.v1.CordonNodeRequest
-	(*UncordonNodeRequest)(nil),   // 14: godwit.v1.UncordonNodeRequest
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
+	(*NodeLoad)(nil),              // 2: godwit.v1.NodeLoad
+	(*NodeTransfers)(nil),         // 3: godwit.v1.NodeTransfers
+	(*Link)(nil),                  // 4: godwit.v1.Link
+	(*LinkBudget)(nil),            // 5: godwit.v1.LinkBudget
+	(*LinkOpening)(nil),           // 6: godwit.v1.LinkOpening
+	(*ListLinksRequest)(nil),      // 7: godwit.v1.ListLinksRequest
+	(*ListLinksResponse)(nil),     // 8: godwit.v1.ListLinksResponse
+	(*OpenLinkRequest)(nil),       // 9: godwit.v1.OpenLinkRequest
+	(*ListNodesRequest)(nil),      // 10: godwit.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),     // 11: godwit.v1.ListNodesResponse
+	(*GetNodeRequest)(nil),        // 12: godwit.v1.GetNodeRequest
+	(*DrainNodeRequest)(nil),      // 13: godwit.v1.DrainNodeRequest
+	(*CordonNodeRequest)(nil),     // 14: godwit.v1.CordonNodeRequest
+	(*UncordonNodeRequest)(nil),   // 15: godwit.v1.UncordonNodeRequest
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
 }
 var file_godwit_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: godwit.v1.Node.state:type_name -> godwit.v1.Node.State
-	2,  // 1: godwit.v1.Node.transfers:type_name -> godwit.v1.NodeTransfers
-	4,  // 2: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
-	5,  // 3: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
-	15, // 4: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
-	15, // 5: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
-	15, // 6: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	15, // 7: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
-	3,  // 8: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
-	16, // 9: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
-	1,  // 10: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
-	9,  // 11: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
-	11, // 12: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
-	12, // 13: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
-	13, // 14: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
-	14, // 15: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
-	6,  // 16: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
-	8,  // 17: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
-	10, // 18: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
-	1,  // 19: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
-	1,  // 20: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
-	1,  // 21: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
-	1,  // 22: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
-	7,  // 23: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
-	3,  // 24: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
-	18, // [18:25] is the sub-list for method output_type
-	11, // [11:18] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	3,  // 1: godwit.v1.Node.transfers:type_name -> godwit.v1.NodeTransfers
+	2,  // 2: godwit.v1.Node.load:type_name -> godwit.v1.NodeLoad
+	5,  // 3: godwit.v1.Link.budget:type_name -> godwit.v1.LinkBudget
+	6,  // 4: godwit.v1.Link.openings:type_name -> godwit.v1.LinkOpening
+	16, // 5: godwit.v1.LinkBudget.start_time:type_name -> google.protobuf.Timestamp
+	16, // 6: godwit.v1.LinkBudget.end_time:type_name -> google.protobuf.Timestamp
+	16, // 7: godwit.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	16, // 8: godwit.v1.LinkOpening.end_time:type_name -> google.protobuf.Timestamp
+	4,  // 9: godwit.v1.ListLinksResponse.links:type_name -> godwit.v1.Link
+	17, // 10: godwit.v1.OpenLinkRequest.duration:type_name -> google.protobuf.Duration
+	1,  // 11: godwit.v1.ListNodesResponse.nodes:type_name -> godwit.v1.Node
+	10, // 12: godwit.v1.ClusterService.ListNodes:input_type -> godwit.v1.ListNodesRequest
+	12, // 13: godwit.v1.ClusterService.GetNode:input_type -> godwit.v1.GetNodeRequest
+	13, // 14: godwit.v1.ClusterService.DrainNode:input_type -> godwit.v1.DrainNodeRequest
+	14, // 15: godwit.v1.ClusterService.CordonNode:input_type -> godwit.v1.CordonNodeRequest
+	15, // 16: godwit.v1.ClusterService.UncordonNode:input_type -> godwit.v1.UncordonNodeRequest
+	7,  // 17: godwit.v1.ClusterService.ListLinks:input_type -> godwit.v1.ListLinksRequest
+	9,  // 18: godwit.v1.ClusterService.OpenLink:input_type -> godwit.v1.OpenLinkRequest
+	11, // 19: godwit.v1.ClusterService.ListNodes:output_type -> godwit.v1.ListNodesResponse
+	1,  // 20: godwit.v1.ClusterService.GetNode:output_type -> godwit.v1.Node
+	1,  // 21: godwit.v1.ClusterService.DrainNode:output_type -> godwit.v1.Node
+	1,  // 22: godwit.v1.ClusterService.CordonNode:output_type -> godwit.v1.Node
+	1,  // 23: godwit.v1.ClusterService.UncordonNode:output_type -> godwit.v1.Node
+	8,  // 24: godwit.v1.ClusterService.ListLinks:output_type -> godwit.v1.ListLinksResponse
+	4,  // 25: godwit.v1.ClusterService.OpenLink:output_type -> godwit.v1.Link
+	19, // [19:26] is the sub-list for method output_type
+	12, // [12:19] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_cluster_proto_init() }
@@ -1045,14 +1135,14 @@ func file_godwit_v1_cluster_proto_init() {
 		return
 	}
 	file_godwit_v1_cluster_proto_msgTypes[0].OneofWrappers = []any{}
-	file_godwit_v1_cluster_proto_msgTypes[2].OneofWrappers = []any{}
+	file_godwit_v1_cluster_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_cluster_proto_rawDesc), len(file_godwit_v1_cluster_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -182,6 +182,7 @@ type Note struct {
 	// Types that are valid to be assigned to Kind:
 	//
 	//	*Note_Leaving
+	//	*Note_Load
 	Kind          isNote_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -233,6 +234,15 @@ func (x *Note) GetLeaving() string {
 	return ""
 }
 
+func (x *Note) GetLoad() *Load {
+	if x != nil {
+		if x, ok := x.Kind.(*Note_Load); ok {
+			return x.Load
+		}
+	}
+	return nil
+}
+
 type isNote_Kind interface {
 	isNote_Kind()
 }
@@ -242,7 +252,174 @@ type Note_Leaving struct {
 	Leaving string `protobuf:"bytes,1,opt,name=leaving,proto3,oneof"`
 }
 
+type Note_Load struct {
+	// The load of the sender. It is also the payload of responses to probes.
+	Load *Load `protobuf:"bytes,2,opt,name=load,proto3,oneof"`
+}
+
 func (*Note_Leaving) isNote_Kind() {}
+
+func (*Note_Load) isNote_Kind() {}
+
+// Load is the work that a node has, and what the node could give to others.
+// The fields are those of placement.Load.
+type Load struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The gossip name of the sender, and a number that grows with each change.
+	Sender       string `protobuf:"bytes,1,opt,name=sender,proto3" json:"sender,omitempty"`
+	Sequence     uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Slots        int64  `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`
+	Running      int64  `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
+	Waiting      int64  `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	WaitingHigh  int64  `protobuf:"varint,6,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
+	Steady       int64  `protobuf:"varint,7,opt,name=steady,proto3" json:"steady,omitempty"`
+	Preemptible  int64  `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
+	Turnover     int64  `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
+	TurnoverHigh int64  `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
+	// Bytes, and bytes per second.
+	Remaining     int64         `protobuf:"varint,11,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	Rate          int64         `protobuf:"varint,12,opt,name=rate,proto3" json:"rate,omitempty"`
+	Closed        bool          `protobuf:"varint,13,opt,name=closed,proto3" json:"closed,omitempty"`
+	Moving        bool          `protobuf:"varint,14,opt,name=moving,proto3" json:"moving,omitempty"`
+	Offers        []*Load_Offer `protobuf:"bytes,15,rep,name=offers,proto3" json:"offers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Load) Reset() {
+	*x = Load{}
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Load) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Load) ProtoMessage() {}
+
+func (x *Load) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Load.ProtoReflect.Descriptor instead.
+func (*Load) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_meta_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Load) GetSender() string {
+	if x != nil {
+		return x.Sender
+	}
+	return ""
+}
+
+func (x *Load) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *Load) GetSlots() int64 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+func (x *Load) GetRunning() int64 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
+}
+
+func (x *Load) GetWaiting() int64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *Load) GetWaitingHigh() int64 {
+	if x != nil {
+		return x.WaitingHigh
+	}
+	return 0
+}
+
+func (x *Load) GetSteady() int64 {
+	if x != nil {
+		return x.Steady
+	}
+	return 0
+}
+
+func (x *Load) GetPreemptible() int64 {
+	if x != nil {
+		return x.Preemptible
+	}
+	return 0
+}
+
+func (x *Load) GetTurnover() int64 {
+	if x != nil {
+		return x.Turnover
+	}
+	return 0
+}
+
+func (x *Load) GetTurnoverHigh() int64 {
+	if x != nil {
+		return x.TurnoverHigh
+	}
+	return 0
+}
+
+func (x *Load) GetRemaining() int64 {
+	if x != nil {
+		return x.Remaining
+	}
+	return 0
+}
+
+func (x *Load) GetRate() int64 {
+	if x != nil {
+		return x.Rate
+	}
+	return 0
+}
+
+func (x *Load) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+func (x *Load) GetMoving() bool {
+	if x != nil {
+		return x.Moving
+	}
+	return false
+}
+
+func (x *Load) GetOffers() []*Load_Offer {
+	if x != nil {
+		return x.Offers
+	}
+	return nil
+}
 
 // State goes along when two nodes compare everything.
 type State struct {
@@ -255,7 +432,7 @@ type State struct {
 
 func (x *State) Reset() {
 	*x = State{}
-	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[2]
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -267,7 +444,7 @@ func (x *State) String() string {
 func (*State) ProtoMessage() {}
 
 func (x *State) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[2]
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -280,7 +457,7 @@ func (x *State) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use State.ProtoReflect.Descriptor instead.
 func (*State) Descriptor() ([]byte, []int) {
-	return file_godwit_cluster_v1_meta_proto_rawDescGZIP(), []int{2}
+	return file_godwit_cluster_v1_meta_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *State) GetLeft() []string {
@@ -288,6 +465,59 @@ func (x *State) GetLeft() []string {
 		return x.Left
 	}
 	return nil
+}
+
+// Offer is the work in shards that may move, by one measure.
+type Load_Offer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Total         int64                  `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
+	Smallest      int64                  `protobuf:"varint,2,opt,name=smallest,proto3" json:"smallest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Load_Offer) Reset() {
+	*x = Load_Offer{}
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Load_Offer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Load_Offer) ProtoMessage() {}
+
+func (x *Load_Offer) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_meta_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Load_Offer.ProtoReflect.Descriptor instead.
+func (*Load_Offer) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_meta_proto_rawDescGZIP(), []int{2, 0}
+}
+
+func (x *Load_Offer) GetTotal() int64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *Load_Offer) GetSmallest() int64 {
+	if x != nil {
+		return x.Smallest
+	}
+	return 0
 }
 
 var File_godwit_cluster_v1_meta_proto protoreflect.FileDescriptor
@@ -311,10 +541,31 @@ const file_godwit_cluster_v1_meta_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\v \x01(\tR\tclusterId\x12\x16\n" +
 	"\x06shards\x18\f \x01(\rR\x06shards\x12\x1a\n" +
-	"\bprotocol\x18\r \x01(\rR\bprotocol\"*\n" +
+	"\bprotocol\x18\r \x01(\rR\bprotocol\"Y\n" +
 	"\x04Note\x12\x1a\n" +
-	"\aleaving\x18\x01 \x01(\tH\x00R\aleavingB\x06\n" +
-	"\x04kind\"\x1b\n" +
+	"\aleaving\x18\x01 \x01(\tH\x00R\aleaving\x12-\n" +
+	"\x04load\x18\x02 \x01(\v2\x17.godwit.cluster.v1.LoadH\x00R\x04loadB\x06\n" +
+	"\x04kind\"\xf6\x03\n" +
+	"\x04Load\x12\x16\n" +
+	"\x06sender\x18\x01 \x01(\tR\x06sender\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x14\n" +
+	"\x05slots\x18\x03 \x01(\x03R\x05slots\x12\x18\n" +
+	"\arunning\x18\x04 \x01(\x03R\arunning\x12\x18\n" +
+	"\awaiting\x18\x05 \x01(\x03R\awaiting\x12!\n" +
+	"\fwaiting_high\x18\x06 \x01(\x03R\vwaitingHigh\x12\x16\n" +
+	"\x06steady\x18\a \x01(\x03R\x06steady\x12 \n" +
+	"\vpreemptible\x18\b \x01(\x03R\vpreemptible\x12\x1a\n" +
+	"\bturnover\x18\t \x01(\x03R\bturnover\x12#\n" +
+	"\rturnover_high\x18\n" +
+	" \x01(\x03R\fturnoverHigh\x12\x1c\n" +
+	"\tremaining\x18\v \x01(\x03R\tremaining\x12\x12\n" +
+	"\x04rate\x18\f \x01(\x03R\x04rate\x12\x16\n" +
+	"\x06closed\x18\r \x01(\bR\x06closed\x12\x16\n" +
+	"\x06moving\x18\x0e \x01(\bR\x06moving\x125\n" +
+	"\x06offers\x18\x0f \x03(\v2\x1d.godwit.cluster.v1.Load.OfferR\x06offers\x1a9\n" +
+	"\x05Offer\x12\x14\n" +
+	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x1a\n" +
+	"\bsmallest\x18\x02 \x01(\x03R\bsmallest\"\x1b\n" +
 	"\x05State\x12\x12\n" +
 	"\x04left\x18\x01 \x03(\tR\x04leftB+Z)godwit/protos/godwit/cluster/v1;clusterv1b\x06proto3"
 
@@ -330,18 +581,22 @@ func file_godwit_cluster_v1_meta_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_meta_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_godwit_cluster_v1_meta_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_godwit_cluster_v1_meta_proto_goTypes = []any{
-	(*Meta)(nil),  // 0: godwit.cluster.v1.Meta
-	(*Note)(nil),  // 1: godwit.cluster.v1.Note
-	(*State)(nil), // 2: godwit.cluster.v1.State
+	(*Meta)(nil),       // 0: godwit.cluster.v1.Meta
+	(*Note)(nil),       // 1: godwit.cluster.v1.Note
+	(*Load)(nil),       // 2: godwit.cluster.v1.Load
+	(*State)(nil),      // 3: godwit.cluster.v1.State
+	(*Load_Offer)(nil), // 4: godwit.cluster.v1.Load.Offer
 }
 var file_godwit_cluster_v1_meta_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: godwit.cluster.v1.Note.load:type_name -> godwit.cluster.v1.Load
+	4, // 1: godwit.cluster.v1.Load.offers:type_name -> godwit.cluster.v1.Load.Offer
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_meta_proto_init() }
@@ -351,6 +606,7 @@ func file_godwit_cluster_v1_meta_proto_init() {
 	}
 	file_godwit_cluster_v1_meta_proto_msgTypes[1].OneofWrappers = []any{
 		(*Note_Leaving)(nil),
+		(*Note_Load)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -358,7 +614,7 @@ func file_godwit_cluster_v1_meta_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_meta_proto_rawDesc), len(file_godwit_cluster_v1_meta_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -473,8 +473,11 @@ type Owners struct {
 	Nodes []*Owner `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// For each shard its owner, and who gets it next: the position in nodes counted
 	// from 1, 0 for nobody.
-	Owner         []uint32 `protobuf:"varint,3,rep,packed,name=owner,proto3" json:"owner,omitempty"`
-	Next          []uint32 `protobuf:"varint,4,rep,packed,name=next,proto3" json:"next,omitempty"`
+	Owner []uint32 `protobuf:"varint,3,rep,packed,name=owner,proto3" json:"owner,omitempty"`
+	Next  []uint32 `protobuf:"varint,4,rep,packed,name=next,proto3" json:"next,omitempty"`
+	// The shards that their owners have received because they had room for the work.
+	// The node that the hash proposes does not request them.
+	Lent          []uint32 `protobuf:"varint,5,rep,packed,name=lent,proto3" json:"lent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -533,6 +536,13 @@ func (x *Owners) GetOwner() []uint32 {
 func (x *Owners) GetNext() []uint32 {
 	if x != nil {
 		return x.Next
+	}
+	return nil
+}
+
+func (x *Owners) GetLent() []uint32 {
+	if x != nil {
+		return x.Lent
 	}
 	return nil
 }
@@ -4966,12 +4976,13 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x04idle\x18\x11 \x01(\bR\x04idle\x12\x1d\n" +
 	"\n" +
 	"revoked_by\x18\x12 \x01(\tR\trevokedBy\x12!\n" +
-	"\fport_refused\x18\x13 \x01(\bR\vportRefused\"|\n" +
+	"\fport_refused\x18\x13 \x01(\bR\vportRefused\"\x90\x01\n" +
 	"\x06Owners\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12-\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x17.godwit.record.v1.OwnerR\x05nodes\x12\x14\n" +
 	"\x05owner\x18\x03 \x03(\rR\x05owner\x12\x12\n" +
-	"\x04next\x18\x04 \x03(\rR\x04next\"\x9b\x0f\n" +
+	"\x04next\x18\x04 \x03(\rR\x04next\x12\x12\n" +
+	"\x04lent\x18\x05 \x03(\rR\x04lent\"\x9b\x0f\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +

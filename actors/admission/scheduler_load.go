@@ -1,0 +1,78 @@
+package admission
+
+import (
+	"container/heap"
+	"maps"
+	"slices"
+	"time"
+
+	"godwit/cluster/placement"
+)
+
+const (
+	// steadyAfter is how long a new job runs before it counts as steady.
+	steadyAfter = time.Second
+	// The size of a job that has not started is estimated from about sizesAveraged earlier jobs.
+	// No job counts for more than maxSize bytes, so that sums do not overflow.
+	sizesAveraged = 32
+	maxSize       = 1 << 42
+)
+
+// load returns the load of the node, without what only the caller knows, and the work in the
+// shards that can move: those whose running jobs can all resume, and for which mayMove is true.
+func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
+	l := placement.Load{Slots: s.slots, Running: len(s.running)}
+	work, pinned := map[int]placement.Work{}, map[int]bool{}
+	for shard, n := range s.queuedIn {
+		w := placement.Work{Shard: shard, Waiting: n, WaitingHigh: s.queuedHighIn[shard], Remaining: int64(n) * s.meanSize}
+		work[shard] = w
+		l.Waiting, l.WaitingHigh, l.Remaining = l.Waiting+n, l.WaitingHigh+w.WaitingHigh, l.Remaining+w.Remaining
+	}
+	for _, g := range s.running {
+		remaining := s.meanSize
+		if g.progress.Size > 0 {
+			remaining = min(g.progress.Remaining, maxSize)
+		}
+		l.Remaining += remaining
+		if g.Started || now.Sub(g.since) >= steadyAfter {
+			l.Steady++
+		}
+		if g.preemptible() {
+			l.Preemptible++
+		}
+		w := work[g.shard]
+		if w.Running == 0 || g.progress.Left < w.Left {
+			w.Left = g.progress.Left
+		}
+		w.Shard, w.Running, w.Remaining = g.shard, w.Running+1, w.Remaining+remaining
+		work[g.shard], pinned[g.shard] = w, pinned[g.shard] || !g.progress.Resumable
+	}
+	maps.DeleteFunc(work, func(shard int, w placement.Work) bool { return pinned[shard] || s.held[shard] != nil || !mayMove(w) })
+	movable := slices.Collect(maps.Values(work))
+	l.Offers = placement.Offers(movable)
+	return l, movable
+}
+
+// runningByShard returns the ids of the running jobs.
+func (s *scheduler) runningByShard() map[int][]string {
+	ids := map[int][]string{}
+	for id, g := range s.running {
+		ids[g.shard] = append(ids[g.shard], id)
+	}
+	return ids
+}
+
+// hold grants no slots to the jobs of a shard until unhold, so that nothing starts in it that a
+// move would interrupt.
+func (s *scheduler) hold(shard int) {
+	if s.held[shard] == nil {
+		s.held[shard] = &waiters{before: (*waiter).before}
+	}
+}
+
+func (s *scheduler) unhold(shard int) {
+	for h := s.held[shard]; h != nil && h.Len() > 0; {
+		s.waiting.push(heap.Pop(h).(*waiter))
+	}
+	delete(s.held, shard)
+}

@@ -1,0 +1,73 @@
+package actors
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"godwit/actors/admission"
+	"godwit/actors/ownership"
+	"godwit/actors/record"
+	"godwit/actors/shard"
+)
+
+// giveTimeout is how long the check that a shard can move stays valid.
+const giveTimeout = time.Second
+
+// balancing returns what admission needs to move work to other nodes, nil without gossip.
+func (s *System) balancing() *admission.Balancing {
+	if s.cfg.Gossip == nil {
+		return nil
+	}
+	return &admission.Balancing{
+		Gossip: s.cfg.Gossip, Owners: s.owners.Table, Give: s.giveShards,
+		Capacity: func() (int64, bool) {
+			rate, closed := s.cfg.Links.NodeRate()
+			return rate, closed || s.cfg.Constrained != nil && s.cfg.Constrained()
+		},
+	}
+}
+
+// giveShards starts to move the shards that can move without harm, and returns the others.
+func (s *System) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
+	deadline := time.Now().Add(giveTimeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	recipients, counts := map[int]ownership.Owner{}, map[string]int{}
+	for _, g := range gifts {
+		movable, err := askFor[shard.Movable](ctx, s, s.registry, &shard.MayMove{Shard: g.Shard, Resumable: g.Running})
+		if err != nil || !movable {
+			refused = append(refused, g.Shard)
+			continue
+		}
+		recipients[g.Shard] = g.To
+		counts[g.To.Node]++
+	}
+	if len(recipients) > 0 {
+		s.owners.Give(recipients, deadline)
+	}
+	for node, n := range counts {
+		s.cfg.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
+	}
+	return refused
+}
+
+// NewID returns an id for a new transfer. In a cluster, its shard belongs to the node with most
+// room.
+func (s *System) NewID(ctx context.Context) string {
+	id := ulid.Make().String()
+	if r := s.routes.Load(); r == nil || len(r.topology.Members) < 2 {
+		return id
+	}
+	placed, err := askFor[*admission.Placed](ctx, s, s.slots, &admission.Place{})
+	if err != nil || placed.Node == "" {
+		return id
+	}
+	// The attempts are limited because the node may have no shards yet.
+	for i := 0; i < record.Shards && s.owners.Owner(record.ShardOf(id)).Node != placed.Node; i++ {
+		id = ulid.Make().String()
+	}
+	return id
+}

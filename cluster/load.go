@@ -1,0 +1,150 @@
+package cluster
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cluster/placement"
+	clusterv1 "godwit/protos/godwit/cluster/v1"
+)
+
+// A node's load changes several times per second, too often for its Meta, which every member would
+// pass on many times. The node sends each new load to all members in one datagram. The load is also
+// part of every response to a probe, which makes up for lost datagrams. Earlier versions ignore
+// both.
+
+// loadTable has the latest load of each instance.
+type loadTable struct {
+	mu sync.Mutex
+	// note is the encoded load of this instance, nil before the first.
+	note []byte
+	byID map[string]reportedLoad
+}
+
+type reportedLoad struct {
+	placement.Load
+	sequence uint64
+}
+
+// SetLoad reports the load of this node to the other members, if it has changed.
+func (c *Cluster) SetLoad(load placement.Load) {
+	if c.gossip.loads.setOwn(c.id, load) {
+		c.sendLoad()
+	}
+}
+
+// sendLoad sends the load of this node to all members.
+func (c *Cluster) sendLoad() {
+	note := c.gossip.AckPayload()
+	if note == nil || c.ctx.Err() != nil {
+		return
+	}
+	for _, other := range c.instances.others(c.id) {
+		_ = c.list.SendBestEffort(&memberlist.Node{Name: other.id, Addr: other.ip, Port: other.port}, note) // the next probe repeats it
+	}
+}
+
+// Loads returns the loads of the living members by name, including this node. A member that has
+// not reported a load is absent.
+func (c *Cluster) Loads() map[string]placement.Load {
+	counted := current(c.instances.snapshot(c.cfg.DeadRetention))
+	t := &c.gossip.loads
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	loads := map[string]placement.Load{}
+	for _, l := range counted {
+		if reported, ok := t.byID[l.id]; ok && l.gossip == gossipAlive {
+			loads[l.name] = reported.Load
+		}
+	}
+	return loads
+}
+
+// setOwn sets the load of this instance, and reports whether it has changed.
+func (t *loadTable) setOwn(id string, load placement.Load) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last, known := t.byID[id]
+	if known && last.Load == load {
+		return false
+	}
+	next := reportedLoad{load, last.sequence + 1}
+	note, err := proto.Marshal(&clusterv1.Note{Kind: &clusterv1.Note_Load{Load: encodeLoad(id, next)}})
+	if err != nil {
+		return false // only for a name that is not UTF-8
+	}
+	t.note = note
+	t.put(id, next)
+	return true
+}
+
+// receive stores the load in a note, unless a later one has arrived before. Other notes are
+// ignored.
+func (t *loadTable) receive(body []byte) {
+	var note clusterv1.Note
+	if proto.Unmarshal(body, &note) != nil || note.GetLoad() == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if wire := note.GetLoad(); wire.GetSequence() > t.byID[wire.GetSender()].sequence {
+		t.put(wire.GetSender(), reportedLoad{decodeLoad(wire), wire.GetSequence()})
+	}
+}
+
+func (t *loadTable) put(id string, load reportedLoad) {
+	if t.byID == nil {
+		t.byID = map[string]reportedLoad{}
+	}
+	t.byID[id] = load
+}
+
+// forget removes the load of an instance that has ended.
+func (t *loadTable) forget(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byID, id)
+}
+
+// AckPayload implements memberlist.PingDelegate.
+func (g *gossip) AckPayload() []byte {
+	g.loads.mu.Lock()
+	defer g.loads.mu.Unlock()
+	return g.loads.note
+}
+
+// NotifyPingComplete implements memberlist.PingDelegate.
+func (g *gossip) NotifyPingComplete(_ *memberlist.Node, _ time.Duration, payload []byte) {
+	g.loads.receive(payload)
+}
+
+func encodeLoad(id string, l reportedLoad) *clusterv1.Load {
+	wire := &clusterv1.Load{
+		Sender: id, Sequence: l.sequence,
+		Slots: int64(l.Slots), Running: int64(l.Running), Waiting: int64(l.Waiting), WaitingHigh: int64(l.WaitingHigh),
+		Steady: int64(l.Steady), Preemptible: int64(l.Preemptible), Turnover: int64(l.Turnover), TurnoverHigh: int64(l.TurnoverHigh),
+		Remaining: l.Remaining, Rate: l.Rate, Closed: l.Closed, Moving: l.Moving,
+	}
+	for _, o := range l.Offers {
+		wire.Offers = append(wire.Offers, &clusterv1.Load_Offer{Total: o.Total, Smallest: o.Smallest})
+	}
+	return wire
+}
+
+func decodeLoad(wire *clusterv1.Load) placement.Load {
+	count := func(n int64) int { return int(min(max(n, 0), math.MaxInt32)) }
+	l := placement.Load{
+		Slots: count(wire.GetSlots()), Running: count(wire.GetRunning()), Waiting: count(wire.GetWaiting()), WaitingHigh: count(wire.GetWaitingHigh()),
+		Steady: count(wire.GetSteady()), Preemptible: count(wire.GetPreemptible()),
+		Turnover: count(wire.GetTurnover()), TurnoverHigh: count(wire.GetTurnoverHigh()),
+		Remaining: max(0, wire.GetRemaining()), Rate: max(0, wire.GetRate()), Closed: wire.GetClosed(), Moving: wire.GetMoving(),
+	}
+	for i, o := range wire.GetOffers()[:min(len(wire.GetOffers()), len(l.Offers))] {
+		l.Offers[i] = placement.Offer{Total: o.GetTotal(), Smallest: o.GetSmallest()}
+	}
+	return l
+}

@@ -1,0 +1,237 @@
+package placement
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// maxMoves limits the moves of all nodes in one plan.
+	maxMoves = 256
+	// refill is how many times the turnover of the giving node a node with free slots may receive
+	// in addition, so that short jobs keep it busy for some seconds.
+	refill = 8
+	// A running job moves only if it has minLeft to go, or minLeftToSpread if the purpose is only
+	// that each node runs the same number.
+	minLeft         = 2 * time.Second
+	minLeftToSpread = 10 * time.Second
+)
+
+// Move gives a shard to another node.
+type Move struct {
+	Shard int
+	To    string
+}
+
+// A measure is one reason to move work. It assigns a level to each node and a weight to each
+// shard. A shard moves only if the level of the receiving node stays below the level that the
+// giving node had. Therefore each move lowers the highest level involved, and the way back is never
+// an improvement.
+type measure struct {
+	// weight is 0 for a shard that does not move for this reason.
+	weight func(Work) int64
+	// side describes a node; limited: every node has a rate limit.
+	side func(l Load, limited bool) side
+	// A move must gain the larger of minGain and the fraction relativeGain of the higher level.
+	minGain, relativeGain float64
+}
+
+// side is a node as a measure sees it.
+type side struct {
+	// surplus is the weight that the node gives at most, and shortfall the weight that it needs.
+	// The last shard may exceed both.
+	surplus, shortfall int64
+	// The level of the node is atLeast/capacity when it gives, and atMost/capacity when it
+	// receives: if the level is uncertain, nothing moves.
+	atLeast, atMost, capacity int64
+	// refill is the weight that the receiving nodes take beyond their shortfall.
+	refill int64
+	// needsSlots: the node takes no more jobs than it has room for.
+	needsSlots bool
+}
+
+// measures are in the order of precedence. Gossip identifies them by position.
+var measures = [measureCount]measure{
+	// Jobs wait for a slot while another node has a free one.
+	{
+		weight: func(w Work) int64 { return when(w.Waiting > 0 && w.lasts(minLeft), int64(w.jobs())) },
+		side:   func(l Load, _ bool) side { return queueSide(l, -l.room(), l.Turnover+l.TurnoverHigh) },
+	},
+	// Jobs of high priority wait while another node runs jobs of lower priority.
+	{
+		weight: func(w Work) int64 { return when(w.Running == 0, int64(w.WaitingHigh)) },
+		side: func(l Load, _ bool) side {
+			return queueSide(l, l.WaitingHigh-l.Free()-l.Preemptible-l.Turnover, l.TurnoverHigh)
+		},
+	},
+	// Every node has a rate limit, and one needs more seconds for its work than another.
+	{
+		weight: func(w Work) int64 { return when(w.lasts(minLeft), w.Remaining) },
+		side: func(l Load, limited bool) side {
+			return side{
+				surplus: when(limited, l.Remaining), shortfall: when(limited, unbounded),
+				atLeast: l.Remaining, atMost: l.Remaining, capacity: max(1, l.Rate), needsSlots: true,
+			}
+		},
+		minGain: 0.2, relativeGain: 0.02,
+	},
+	// One node runs more long jobs than another, which has no rate limit.
+	{
+		weight: func(w Work) int64 { return when(w.Waiting == 0 && w.lasts(minLeftToSpread), int64(w.Running)) },
+		side: func(l Load, _ bool) side {
+			return side{
+				surplus: int64(l.Steady), shortfall: when(l.Rate == 0, unbounded),
+				atLeast: int64(l.Steady), atMost: int64(l.Running + l.Waiting), capacity: 1, needsSlots: true,
+			}
+		},
+		relativeGain: 0.19,
+	},
+}
+
+const (
+	measureCount = 4
+	unbounded    = 1 << 62
+)
+
+func when(condition bool, n int64) int64 {
+	if condition {
+		return n
+	}
+	return 0
+}
+
+// queueSide describes a node with a queue of some length, which is negative if the node has room.
+// The jobs that get a slot sooner than a move would take stay where they are.
+func queueSide(l Load, length, turnover int) side {
+	stuck := int64(length - turnover)
+	return side{
+		surplus: when(l.Free() == 0, stuck), shortfall: int64(-length),
+		atLeast: stuck, atMost: int64(length), capacity: 1, refill: int64(refill * turnover),
+	}
+}
+
+// Balance returns the shards that the node self should give to others. Loads has all nodes that
+// may receive work, including self; work has the movable shards of self.
+//
+// Every node plans the moves of all nodes, from their offers, and carries out only its own. Thus
+// several nodes do not fill the same free slot.
+func Balance(self string, loads map[string]Load, work []Work) []Move {
+	limited := true
+	for _, l := range loads {
+		limited = limited && (l.Rate > 0 || l.Closed)
+	}
+	for i := range measures {
+		p := planner{measure: &measures[i], self: self}
+		for _, name := range slices.Sorted(maps.Keys(loads)) {
+			l := loads[name]
+			n := &party{name: name, side: p.side(l, limited), offer: l.Offers[i], room: l.room()}
+			n.takes = n.shortfall > 0 && !l.Closed
+			p.parties = append(p.parties, n)
+		}
+		if moves, planned := p.plan(work); planned {
+			return moves
+		}
+	}
+	return nil
+}
+
+// party is a node while a plan is made.
+type party struct {
+	side
+	name  string
+	offer Offer
+	room  int
+	takes bool
+}
+
+// planner makes the plan for one measure.
+type planner struct {
+	*measure
+	self    string
+	parties []*party
+}
+
+// plan returns the moves of this node, and reports whether any node has a move to make.
+func (p *planner) plan(work []Work) (moves []Move, planned bool) {
+	work = slices.DeleteFunc(slices.Clone(work), func(w Work) bool { return p.weight(w) <= 0 })
+	for n := 0; n < maxMoves; {
+		from := p.fullest()
+		if from == nil {
+			break
+		}
+		to, at := p.next(from, work)
+		if to == nil {
+			from.surplus = 0
+			continue
+		}
+		weight, jobs := from.offer.Smallest, 1
+		if from.name == p.self {
+			weight, jobs = p.weight(work[at]), work[at].jobs()
+			moves = append(moves, Move{Shard: work[at].Shard, To: to.name})
+			work = slices.Delete(work, at, at+1)
+		}
+		from.surplus, from.atLeast, from.offer.Total, from.takes = from.surplus-weight, from.atLeast-weight, from.offer.Total-weight, false
+		to.shortfall, to.atMost, to.room, to.surplus = to.shortfall-weight, to.atMost+weight, to.room-jobs, 0
+		planned = true
+		n++
+	}
+	return moves, planned
+}
+
+// fullest returns the node with the highest level that has work to give, or nil.
+func (p *planner) fullest() (best *party) {
+	for _, n := range p.parties {
+		if n.surplus > 0 && n.offer.Total > 0 && n.offer.Smallest > 0 && (best == nil || n.level(n.atLeast) > best.level(best.atLeast)) {
+			best = n
+		}
+	}
+	return best
+}
+
+func (n *party) level(weight int64) float64 { return float64(weight) / float64(n.capacity) }
+
+// next returns the node that receives the next shard from a node, nil for none. If this node is
+// the one that gives, next also returns the position of the shard in work.
+func (p *planner) next(from *party, work []Work) (to *party, at int) {
+	smallest := from.offer.Smallest
+	for _, n := range p.parties {
+		if n.takes && n != from && n.shortfall+from.refill > 0 && p.pays(from, n, smallest, 1) &&
+			(to == nil || n.level(n.atMost+smallest) < to.level(to.atMost+smallest)) {
+			to = n
+		}
+	}
+	if to == nil || from.name != p.self {
+		return to, 0
+	}
+	at = -1
+	for i, w := range work {
+		if p.pays(from, to, p.weight(w), w.jobs()) && (at < 0 || p.compare(from, to, w, work[at]) < 0) {
+			at = i
+		}
+	}
+	if at < 0 {
+		return nil, 0
+	}
+	return to, at
+}
+
+// pays reports whether a move gains enough.
+func (p *planner) pays(from, to *party, weight int64, jobs int) bool {
+	before := from.level(from.atLeast)
+	gain := before - to.level(to.atMost+weight)
+	return gain > max(0, p.minGain, p.relativeGain*before) && (!to.needsSlots || jobs <= to.room)
+}
+
+// compare orders the shards that could move: those that interrupt nothing come first, then those
+// with jobs of high priority, then those that make the two levels most alike.
+func (p *planner) compare(from, to *party, a, b Work) int {
+	highest := func(w Work) float64 {
+		return max(from.level(from.atLeast-p.weight(w)), to.level(to.atMost+p.weight(w)))
+	}
+	return cmp.Or(
+		cmp.Compare(min(a.Running, 1), min(b.Running, 1)), cmp.Compare(min(b.WaitingHigh, 1), min(a.WaitingHigh, 1)),
+		cmp.Compare(highest(a), highest(b)), cmp.Compare(p.weight(a), p.weight(b)), cmp.Compare(a.Shard, b.Shard),
+	)
+}

@@ -1,0 +1,82 @@
+package placement
+
+import "time"
+
+// Load is the work that a node has, as gossip carries it. Loads can be compared with ==.
+type Load struct {
+	// Slots is how many jobs the node runs at a time.
+	Slots int
+	// Running jobs have a slot. Waiting jobs need only a slot or a connection to their host;
+	// WaitingHigh of them have high priority.
+	Running, Waiting, WaitingHigh int
+	// Steady counts the running jobs that have not just started, Preemptible those that would give
+	// their slot to a job of high priority.
+	Steady, Preemptible int
+	// TurnoverHigh is how many slots the jobs of high priority have freed in the time that a move
+	// takes, Turnover the same for all other jobs.
+	Turnover, TurnoverHigh int
+	// Remaining is an estimate of the bytes that running and waiting jobs have left. Rate is the
+	// node's limit in bytes per second, 0 for none.
+	Remaining, Rate int64
+	// Closed: the node would pause new work.
+	Closed bool
+	// Moving: the node has given shards away, and the loads may not show that yet.
+	Moving bool
+	// Offers summarizes the shards that the node could give away; see [Offers].
+	Offers [measureCount]Offer
+}
+
+// Free returns the number of free slots.
+func (l Load) Free() int { return max(0, l.Slots-l.Running) }
+
+// room returns how many more jobs would get a slot at once; it is negative if jobs wait for one.
+func (l Load) room() int { return l.Slots - l.Running - l.Waiting }
+
+// Offer is the work in a node's movable shards by one measure: the sum, and the smallest shard.
+type Offer struct{ Total, Smallest int64 }
+
+// Work is the work in a shard that can move without harm.
+type Work struct {
+	Shard                         int
+	Running, Waiting, WaitingHigh int
+	// Remaining is an estimate of the bytes that its jobs have left.
+	Remaining int64
+	// Left is the time until the first of its running jobs ends.
+	Left time.Duration
+}
+
+func (w Work) jobs() int { return w.Running + w.Waiting }
+
+// lasts reports whether no running job ends within a time.
+func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d }
+
+// Offers returns the value of [Load.Offers] for a node's movable shards.
+func Offers(work []Work) (offers [measureCount]Offer) {
+	for i, m := range measures {
+		for _, w := range work {
+			if weight, o := m.weight(w), &offers[i]; weight > 0 {
+				if o.Total == 0 || weight < o.Smallest {
+					o.Smallest = weight
+				}
+				o.Total += weight
+			}
+		}
+	}
+	return offers
+}
+
+// Roomiest returns the node whose slots are least in demand, or "" if no node takes work. Added has
+// the jobs that were placed on each node and may not be part of its load yet.
+func Roomiest(loads map[string]Load, added map[string]int) string {
+	best, least := "", 0.0
+	for name, l := range loads {
+		if l.Closed || l.Slots <= 0 {
+			continue
+		}
+		demand := float64(l.Running+l.Waiting+added[name]+1) / float64(l.Slots)
+		if best == "" || demand < least || demand == least && name < best {
+			best, least = name, demand
+		}
+	}
+	return best
+}
