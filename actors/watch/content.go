@@ -38,7 +38,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 			return Content{}, err
 		}
 		content := Content{
-			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(state.Spec.Destination), Type: state.Response.ContentType(),
+			Tag: TagOf(&state.Gen), Size: state.Size(), Name: path.Base(locator.NameInStore(state.Spec.Destination)), Type: state.Response.ContentType(),
 		}
 		switch {
 		case state.Spec.Direction == request.Upload:

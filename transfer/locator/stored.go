@@ -62,8 +62,8 @@ func escapeLocal(path string) string {
 // isEscape reports whether a text begins with a percent escape.
 func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
 
-// Literal returns a URL in the form that records have: the path of a file:// URL has no escapes, as
-// in the versions that did not decode it. Other URLs are unchanged.
+// Literal returns a file:// URL without escapes, and any other URL unchanged. Records have this form,
+// as in the versions that did not decode such URLs. The result must not be parsed again.
 func Literal(url string) string {
 	if path, isFile := FilePath(url); isFile && strings.Contains(url, "%") {
 		return fileScheme + path

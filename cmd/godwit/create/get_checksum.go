@@ -14,6 +14,7 @@ import (
 	"godwit/internal/manifest"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // resolveChecksum reads --checksum, which is a digest or names a file of checksums.
@@ -51,7 +52,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 		return failure.Unreadable("--checksum-file", err)
 	}
 	for _, o := range all {
-		sums, e := file.Find(o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl())
+		sums, e := file.Find(o.transfer.GetSource().GetUrl(), locator.Literal(o.transfer.GetDestination().GetUrl()))
 		switch {
 		case e != nil:
 			return e
@@ -69,7 +70,7 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 
 // name returns the name of the result for messages.
 func (o *downloadRequest) name() string {
-	return terminal.Printable(path.Base(o.transfer.GetDestination().GetUrl()))
+	return terminal.Printable(path.Base(locator.NameInStore(o.transfer.GetDestination().GetUrl())))
 }
 
 // declareChecksums declares all required checksums of a download, and the strongest listed one. A

@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // maxTextFile bounds a file whose text becomes part of a request, in bytes.
@@ -116,7 +117,7 @@ func storedPart(part *pb.FormPart, source string, local bool) error {
 	if err != nil {
 		return err
 	}
-	part.Source, part.FileName = &pb.Endpoint{Url: url}, path.Base(url)
+	part.Source, part.FileName = &pb.Endpoint{Url: url}, path.Base(locator.Literal(url))
 	return nil
 }
 

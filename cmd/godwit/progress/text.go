@@ -8,6 +8,7 @@ import (
 
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
 )
 
 // Name is a short name for a transfer: the last segment of the local path or, if the user did not
@@ -17,7 +18,7 @@ func Name(t *pb.Transfer) string {
 	if source := t.GetSource().GetUrl(); source != "" && t.GetDirection() == pb.Transfer_UPLOAD && !t.GetUpload().GetSpooled() {
 		place = source
 	}
-	return terminal.Printable(path.Base(place))
+	return terminal.Printable(path.Base(locator.Literal(place)))
 }
 
 // Direction is the way of the bytes in one word.
