@@ -25,7 +25,7 @@ func (j *Job) advise(t *pb.Transfer, err error) error {
 	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented):
 		return cli.WithAdvice(err, "Check the URL, or choose another --method or --protocol: the server does not take "+t.GetMethod()+" there.")
 	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusNotFound || status == http.StatusConflict):
-		return cli.WithAdvice(err, "Check the URL. If its folder does not exist on the server, make it first; WebDAV servers do that with curl -X MKCOL.")
+		return cli.WithAdvice(err, "Check the URL. If its folder does not exist on the server, create it first. On a WebDAV server, a webdav:// or webdavs:// URL does that.")
 	case code.Retryable() && strings.HasPrefix(code.Info().Advice, "Wait: "):
 		return cli.WithAdvice(err, "Its tries are used up. Run the command again later to go on.")
 	}

@@ -35,19 +35,32 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}}.List(ctx, opts)
 }
 
+// FileError gives the statuses for a missing file and a refused login the codes that file servers
+// have for them.
+func FileError(err error) *errcode.Error {
+	e := *backend.AsError(err)
+	switch e.Status {
+	case http.StatusNotFound, http.StatusGone:
+		e.Code = errcode.SourceMissing
+	case http.StatusUnauthorized:
+		e.Code = errcode.Login
+	}
+	return &e
+}
+
+// ListError is [FileError] for a request that lists a folder.
+func ListError(err error) *errcode.Error {
+	e := FileError(err)
+	if e.Status == http.StatusForbidden {
+		e.Code = errcode.ListDenied
+	}
+	return e
+}
+
 func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string, add func(backend.Info) error) error {
 	r, err := c.Open(ctx, req)
 	if err != nil {
-		e := *backend.AsError(err)
-		switch e.Status {
-		case http.StatusNotFound, http.StatusGone:
-			e.Code = errcode.SourceMissing
-		case http.StatusUnauthorized:
-			e.Code = errcode.Login
-		case http.StatusForbidden:
-			e.Code = errcode.ListDenied
-		}
-		return &e
+		return ListError(err)
 	}
 	defer r.Body.Close()
 	// A mirror has the same folders below another path. Any other redirect leads to something else.

@@ -53,7 +53,7 @@ func httpURL(url string) string {
 	return locator.BelowURL(scheme.Over+"://"+host+"/", locator.DecodeEscapes(path))
 }
 
-// Stat implements [backend.Backend].
+// Stat implements [backend.Backend]. It sends HEAD, whose validator is that of the responses to GET.
 func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(ctx, c, at)
 	if err != nil || info.Size > 0 {
@@ -75,10 +75,11 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	req.URL, req.Home = httpURL(req.URL), httpURL(home)
 	r, err := c.web.Open(ctx, req)
 	if err != nil {
-		if e := backend.AsError(err); mayBeFolder(e.Status) && c.isFolder(ctx, at, home) {
-			return nil, folderError()
+		e := web.FileError(err)
+		if mayBeFolder(e.Status) && c.isFolder(ctx, at, home) {
+			e = folderError()
 		}
-		return nil, err
+		return nil, e
 	}
 	// GET of a folder may return a page for browsers, which must not pass for a file.
 	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Shown.ActualURL, "/")) {

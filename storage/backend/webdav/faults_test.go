@@ -102,6 +102,7 @@ func TestUploadFaults(t *testing.T) {
 		"a folder appears":                 {fault: first("PUT", after("MKCOL", "/dav/a/file", "")), replace: true, code: errcode.Status},
 		"MOVE fails in a multistatus":      {fault: first("MOVE", status(http.StatusMultiStatus)), code: errcode.Status},
 		"the disk is full":                 {fault: first("PUT", status(http.StatusInsufficientStorage)), code: errcode.Status},
+		"a refused login":                  {fault: first("PROPFIND", status(http.StatusUnauthorized)), code: errcode.Login},
 		"no WebDAV":                        {fault: first("PROPFIND", status(http.StatusOK)), code: errcode.Status},
 		"another file of the same size takes the place of the temporary file": {
 			fault: first("MOVE", func(w http.ResponseWriter, r *http.Request, server http.Handler) {

@@ -11,6 +11,7 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/walk"
+	"godwit/storage/backend/web"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -32,11 +33,10 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 	}), own...)
 	response, err := c.web.Open(ctx, req)
 	if err != nil {
-		e := backend.AsError(err)
-		if e.Status == http.StatusMethodNotAllowed || e.Status == http.StatusNotImplemented {
-			return notWebDAV(e.Status)
+		if status := backend.AsError(err).Status; status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented {
+			return notWebDAV(status)
 		}
-		return e
+		return err
 	}
 	defer func() { _ = response.Body.Close() }()
 	final, err := url.Parse(response.Shown.ActualURL)
@@ -47,7 +47,7 @@ func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth 
 }
 
 func notWebDAV(status int) *errcode.Error {
-	e := errcode.Errorf(errcode.Status, "the server responds to PROPFIND with status %d, so there is no WebDAV at this path; check the URL", status)
+	e := errcode.Errorf(errcode.Status, "the server responds to PROPFIND with status %d, so there is no WebDAV at this path", status)
 	e.Status = status
 	return e
 }
@@ -67,7 +67,7 @@ func (c *Client) describeFor(ctx context.Context, at backend.Location, home stri
 		return nil
 	})
 	if err != nil {
-		return backend.Info{}, backend.AsError(err)
+		return backend.Info{}, web.FileError(err)
 	}
 	return first.info()
 }
@@ -88,14 +88,10 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 			}
 			return addMember(requested, r, add)
 		})
-		if err == nil {
-			return nil
+		if err != nil {
+			return web.ListError(err)
 		}
-		e := backend.AsError(err)
-		if dir == "" && (e.Status == http.StatusBadRequest || isMissing(e)) && c.isFile(ctx, folder) {
-			return notFolder()
-		}
-		return listError(e)
+		return nil
 	}}.List(ctx, opts)
 }
 
@@ -110,7 +106,7 @@ func addMember(folder string, r *resource, add func(backend.Info) error) error {
 			return errcode.Errorf(errcode.ListFailed, "the listing is incomplete: %s", e.Message)
 		}
 		if !info.Dir {
-			return notFolder()
+			return errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
 		}
 		return nil
 	case !strings.EqualFold(parent, folder):
@@ -122,28 +118,4 @@ func addMember(folder string, r *resource, add func(backend.Info) error) error {
 	}
 	info.Path = name
 	return add(info)
-}
-
-// isFile reports whether the URL of a folder names a file without its final slash.
-func (c *Client) isFile(ctx context.Context, at backend.Location) bool {
-	at.URL = strings.TrimSuffix(at.URL, "/")
-	info, e := c.describe(ctx, at)
-	return e == nil && !info.Dir
-}
-
-func notFolder() *errcode.Error {
-	return errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
-}
-
-// listError gives a refused PROPFIND the code that listings have for its status.
-func listError(e *errcode.Error) *errcode.Error {
-	switch {
-	case isMissing(e):
-		e.Code = errcode.SourceMissing
-	case e.Status == http.StatusUnauthorized:
-		e.Code = errcode.Login
-	case e.Status == http.StatusForbidden:
-		e.Code = errcode.ListFailed
-	}
-	return e
 }
