@@ -7,14 +7,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// NormalizeTarget is [NormalizeURL] for a URL that content is sent to. A source may
-// have a fragment, which nobody is sent; of a target it may be the rest of the name,
-// and without it another file would be replaced.
+// NormalizeTarget returns the canonical URL of a file or folder on a server that content is sent to.
+// It refuses a fragment, which may be the rest of the name: without it another file would be replaced.
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
-	if scheme := SchemeOf(raw); scheme.ServesFiles() {
-		if scheme.Writes == ReadOnly {
-			return "", errcode.Invalid(errcode.URLScheme, field, "%s:// URLs cannot be written", scheme.Name)
-		}
+	streams := func(s Scheme) bool { return s.Writes == AsStream }
+	switch scheme := SchemeOf(raw); {
+	case !streams(scheme):
+		return normalizeURL(raw, field, streams) // names what is wrong
+	case scheme.ServesFiles():
 		return normalizeFile(raw, field)
 	}
 	return NormalizeWebTarget(raw, field)

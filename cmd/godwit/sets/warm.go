@@ -150,7 +150,7 @@ The first run begins at once. The same command again finds the set.`,
 
 func (f *warmFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list (http, sftp, ftp or s3), or a file here, which is read once")
+	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in S3, or a file here, which is read once")
 	fs.StringVar(&f.to, "to", "", "`folder` for the results: a path on the nodes, or s3://bucket/prefix")
 	fs.StringVar(&f.every, "every", "", "`time` between the beginnings of two runs, such as 6h or 7d")
 	fs.StringVar(&f.cron, "cron", "", "cron `expression` that says when it runs, by the clocks of the nodes: '0 3 * * *' is each day at 3:00")

@@ -48,8 +48,10 @@ const lines = (text) => text.split('\n').map((line) => line.trim()).filter(Boole
 
 function wanted(url, form, single) {
   const place = form.destination.value.trim();
+  const name = fileName(url) || 'index.html';
+  const segment = /^s3:/i.test(place) ? name : encodeURIComponent(name); // keys are literal
   const t = {
-    source: { url }, destination: { url: place.endsWith('/') || !single ? `${place.replace(/\/?$/, '/')}${encodeURIComponent(fileName(url) || 'index.html')}` : place },
+    source: { url }, destination: { url: place.endsWith('/') || !single ? `${place.replace(/\/?$/, '/')}${segment}` : place },
     group: form.group.value.trim(), completionGroup: form.completionGroup.value.trim(), priority: form.priority.value,
     limitRate: String(Math.round(form.limitRate.value * 2 ** 20)), ifExists: form.overwrite.checked ? 'OVERWRITE' : 'FAIL',
     headers: lines(form.headers.value).map((line) => ({ name: line.split(':')[0].trim(), value: line.slice(line.indexOf(':') + 1).trim() })),
