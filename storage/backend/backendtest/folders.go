@@ -1,11 +1,14 @@
 package backendtest
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"testing"
 
 	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/locator"
 )
 
 // tree has names whose byte order differs from the order of a walk that sorts each folder by name,
@@ -27,6 +30,7 @@ func (p Place) testLister(t *testing.T) {
 		top = append(top, name)
 	}
 	p.Files.Put(t, "list-outside", nil, longAgo)
+	p.Files.Put(t, "list/a/.b.token.godwit-part", nil, longAgo)
 	for recursive, all := range map[bool][]string{true: files, false: slices.Compact(top)} {
 		for _, after := range []string{"", "a", "a.b", "a/", "a/b", "a/c", "odd/a+b", "zz"} {
 			want := slices.DeleteFunc(slices.Clone(all), func(path string) bool { return path <= after })
@@ -42,9 +46,35 @@ func (p Place) testLister(t *testing.T) {
 		break // the backend must remain usable
 	}
 	p.stat(t, "list/B")
+	p.checkPlaces(t)
 	if p.Relay != nil {
 		p.checkCutListings(t, files)
 	}
+}
+
+// checkPlaces lists URLs that may name a folder, a file or nothing.
+func (p Place) checkPlaces(t *testing.T) {
+	backends := &backend.Resolver{}
+	backends.Register(backend.Fixed(p.Backend), locator.SchemeOf(p.Root.URL).Name)
+	for name, want := range map[string]string{
+		"list/b": "a", "list/a.b": "a.b", "list/a/b": "b",
+		"list/missing": "!source.not_found", "list/missing/": "!source.not_found", "lis": "!source.not_found",
+	} {
+		if got := Paths(walk.Place(t.Context(), backends, p.at(name), backend.ListOptions{})); !slices.Equal(got, []string{want}) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+// Paths returns the paths of a listing. An error is appended to its path as "!" and its code.
+func Paths(listing iter.Seq2[backend.Info, error]) (paths []string) {
+	for info, err := range listing {
+		if err != nil {
+			info.Path += "!" + string(backend.AsError(err).Code)
+		}
+		paths = append(paths, info.Path)
+	}
+	return paths
 }
 
 func listedContent(name string) []byte {

@@ -1,0 +1,52 @@
+package client_test
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"godwit/client"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+)
+
+// breakingPlaces lists four entries, and breaks its connection after each response of two.
+type breakingPlaces struct{ afters chan string }
+
+func (p breakingPlaces) ListEntries(_ context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {
+	p.afters <- req.Msg.GetAfter()
+	left := slices.DeleteFunc([]*pb.Entry{{Path: "a"}, {Path: "b\uFFFD", RawPath: []byte("b\x80")}, {Path: "c"}, {Path: "d"}},
+		func(entry *pb.Entry) bool { return client.EntryPath(entry) <= req.Msg.GetAfter() })
+	if err := stream.Send(&pb.ListEntriesResponse{Entries: left[:min(2, len(left))]}); err != nil || len(left) <= 2 {
+		return err
+	}
+	panic(http.ErrAbortHandler)
+}
+
+func TestEntriesResume(t *testing.T) {
+	places := breakingPlaces{make(chan string, 10)}
+	_, handler := godwitv1connect.NewPlaceServiceHandler(places)
+	server := httptest.NewServer(handler)
+	defer server.Close()
+	c, err := client.New(client.Config{Servers: []string{server.URL}, HTTPClient: server.Client()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var paths []string
+	for entry, err := range c.Entries(t.Context(), &pb.ListEntriesRequest{Url: "file:///"}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		paths = append(paths, client.EntryPath(entry))
+	}
+	if want := []string{"a", "b\x80", "c", "d"}; !slices.Equal(paths, want) {
+		t.Fatalf("got %q, want %q", paths, want)
+	}
+	if afters := []string{<-places.afters, <-places.afters, <-places.afters}; !slices.Equal(afters, []string{"", "a", "c"}) {
+		t.Errorf("the calls began after %q", afters)
+	}
+}
