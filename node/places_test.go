@@ -62,7 +62,7 @@ func TestListingsLeaveOutTheStateInS3(t *testing.T) {
 	o := newOrigin(t)
 	p := newParityAlone(t, func(c *config.Config) { c.StateStore = "s3://state/godwit?endpoint=" + fake.Endpoint })
 	p.create(&pb.Transfer{Id: "t", Source: &pb.Endpoint{Url: o.URL("/f")}, Destination: &pb.Endpoint{Url: "s3://state/godwit2/f"}})
-	must(p.c.Wait(p.ctx, "t"))(p)
+	p.eventually("the download has completed", func() bool { return must(p.c.Get(p.ctx, "t"))(p).GetStatus() == pb.Transfer_COMPLETED })
 	p.lists("s3://state", "godwit2/f")
 	p.lists("s3://state/godwit", "!key.reserved")
 	p.lists("s3://state/godwit-spool/", "!key.reserved")

@@ -2,7 +2,9 @@ package ftp_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"godwit/internal/network"
 	"godwit/internal/network/egress"
@@ -36,12 +38,49 @@ func TestListingsNeedTheirFinalReply(t *testing.T) {
 			t.Parallel()
 			server := ftptest.New(t, t.TempDir())
 			server.Listing.Send = tc.send
-			client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
-			t.Cleanup(client.Close)
-			at := backend.Location{URL: "ftp://" + server.Addr + "/", Headers: login(ftptest.User, ftptest.Password)}
+			client, at := clientOf(t, server, "")
 			if got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{})); !slices.Equal(got, []string{tc.want}) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})
+	}
+}
+
+func clientOf(t *testing.T, server *ftptest.Server, path string) (*ftp.Client, backend.Location) {
+	client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
+	t.Cleanup(client.Close)
+	return client, backend.Location{URL: "ftp://" + server.Addr + "/" + path, Headers: login(ftptest.User, ftptest.Password)}
+}
+
+func TestListWhereMLSDIsOfferedButRefused(t *testing.T) {
+	folder := t.TempDir()
+	backendtest.Folder(folder).Put(t, "a/b/c", nil, time.Now())
+	server := ftptest.New(t, folder)
+	server.Refuse = func(command, _ string) string {
+		return map[string]string{"FEAT": "211-Features\r\n MLST type*;\r\n211 End"}[command]
+	}
+	client, at := clientOf(t, server, "a/")
+	if got := backendtest.Paths(client.List(t.Context(), at, backend.ListOptions{Recursive: true})); !slices.Equal(got, []string{"b/c"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// FTP has one reply for both.
+func TestRemoveTellsProtectedFromMissingFiles(t *testing.T) {
+	folder := t.TempDir()
+	backendtest.Folder(folder).Put(t, "open/f", nil, time.Now())
+	backendtest.Folder(folder).Put(t, "closed/f", nil, time.Now())
+	server := ftptest.New(t, folder)
+	server.Refuse = func(command, argument string) string {
+		if command == "DELE" || command == "CWD" && strings.HasPrefix(argument, "closed") {
+			return "550 no"
+		}
+		return ""
+	}
+	for path, missing := range map[string]bool{"open/f": false, "closed/f": false, "open/other": true, "other/f": true} {
+		client, at := clientOf(t, server, path)
+		if err := client.Remove(t.Context(), at); (err == nil) != missing {
+			t.Errorf("%s: got %v", path, err)
+		}
 	}
 }

@@ -12,10 +12,12 @@ import (
 	"net"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"godwit/storage/backend"
 	"godwit/storage/backend/backendtest"
 	"godwit/transfer/remote"
 )
@@ -54,6 +56,11 @@ func TestServers(t *testing.T) {
 				if _, got = s.open(t, req); !bytes.Equal(got, s.content[1<<20:2<<20]) {
 					t.Errorf("%d bytes of a part", len(got))
 				}
+			}
+			folder := backend.Location{URL: strings.TrimSuffix(req.URL, "a%20b%25.bin"), Headers: req.Headers, Network: req.Network}
+			listed := backendtest.Paths(s.client.List(t.Context(), folder, backend.ListOptions{Recursive: true}))
+			if !slices.Contains(listed, "a b%.bin") || strings.Contains(strings.Join(listed, ""), "!") {
+				t.Errorf("the folder has %q", listed)
 			}
 		})
 	}

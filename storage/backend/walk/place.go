@@ -2,9 +2,13 @@ package walk
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"path"
+	"slices"
+	"strings"
 
+	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -51,37 +55,51 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 	}
 }
 
-// statFile describes the file at a URL that could not be listed as a folder because of failure.
+// statFile describes the file at a URL that could not be listed as a folder because of failure. It
+// returns failure if there is no such file.
 func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place locator.Location, failure error) (backend.Info, error) {
-	name, e := path.Base(place.Path), backend.AsError(failure)
-	switch e.Code {
-	case errcode.SourceMissing, errcode.NotFolder:
-	case errcode.ListDenied, errcode.ListFailed, errcode.StoreDenied, errcode.Status:
-		// Some servers refuse a file in this way. But a web server also responds to the URL of a
-		// folder, with a page that must not pass for a file.
-		if place.Scheme.TakesHTTPOptions() && path.Ext(name) == "" {
-			return backend.Info{}, failure
-		}
-	default:
+	name, code := path.Base(place.Path), backend.AsError(failure).Code
+	if !slices.Contains(refusalsOfFiles, code) || !safeName(name) {
 		return backend.Info{}, failure
 	}
 	b, err := backends.Resolve(at)
 	if err != nil {
 		return backend.Info{}, err
 	}
-	file, err := b.Stat(ctx, at)
-	switch {
-	case err != nil && backend.AsError(err).Code.Retryable():
-		return file, err
-	case err != nil && e.Code == errcode.NotFolder && backend.AsError(err).Code != errcode.SourceMissing:
-		return file, err
-	case err != nil && e.Code == errcode.NotFolder:
-		return file, errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
-	case err != nil, file.Dir, !safeName(name):
-		return file, failure
-	case file.Size < 0 && file.ModTime.IsZero() && !place.Scheme.TakesHTTPOptions():
+	var file backend.Info
+	if place.Scheme.TakesHTTPOptions() {
+		file, err = statPage(ctx, b, at, code != errcode.SourceMissing && path.Ext(name) == "")
+	} else if file, err = b.Stat(ctx, at); err == nil && file.Size < 0 && file.ModTime.IsZero() {
 		return file, failure // the server has confirmed nothing
+	}
+	switch {
+	case errors.Is(err, storage.ErrNotFolder):
+		return file, errcode.Errorf(errcode.SourceMissing, "there is no such file or folder")
+	case err != nil && (code == errcode.NotFolder || !concernsFolder(err)):
+		return file, err
+	case err != nil, file.Dir:
+		return file, failure
 	}
 	file.Path = name
 	return file, nil
+}
+
+// refusalsOfFiles are the codes with which servers refuse to list a file.
+var refusalsOfFiles = []errcode.Code{
+	errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.StoreDenied, errcode.Status,
+}
+
+// statPage describes what a web server has at a URL. A server also responds to the URL of a folder:
+// with a redirect to a URL that ends in a slash or, if htmlIsFolder is set, with a page.
+func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlIsFolder bool) (backend.Info, error) {
+	req := at.Request()
+	req.Whole = true
+	r, err := b.Open(ctx, req)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	_ = r.Body.Close() // only the headers are needed
+	info := r.Info()
+	info.Dir = locator.NamesFolder(r.Shown.ActualURL) || htmlIsFolder && strings.HasPrefix(r.ContentType, "text/html")
+	return info, nil
 }

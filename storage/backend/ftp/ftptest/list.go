@@ -28,12 +28,6 @@ func (v *visit) browse(command, argument string) {
 		v.say("250 there")
 	case "LIST":
 		v.list(argument)
-	case "DELE":
-		if info, err := os.Lstat(v.path(argument)); err != nil || info.IsDir() || os.Remove(v.path(argument)) != nil {
-			v.say("550 failed")
-			return
-		}
-		v.say("250 removed")
 	default:
 		v.say("502 unknown")
 	}

@@ -16,9 +16,6 @@ import (
 // maxToken bounds a tag or text of HTML, and an entry of JSON, in bytes.
 const maxToken = 1 << 20
 
-// ErrNotIndex is the cause of the error for a page that is no index.
-var ErrNotIndex = errors.New("not an index page")
-
 // Parse calls add for each entry of the page at a URL, whose path ends in a slash. The Path of an
 // entry is its name, which may be unsafe. Parse returns nil only if the page is a whole index;
 // otherwise the entries that were added must be discarded. Errors of r and add are returned as they are.
@@ -38,10 +35,7 @@ func Parse(r io.Reader, page *url.URL, add func(backend.Info) error) error {
 }
 
 func notIndex() error {
-	return &errcode.Error{
-		Code: errcode.ListFailed, Err: ErrNotIndex,
-		Message: "the server's response is not the index of a folder; a file such as index.html may take its place",
-	}
+	return errcode.Errorf(errcode.ListFailed, "the server's response is not the index of a folder; a file such as index.html may take its place")
 }
 
 func cutShort() error { return errcode.Errorf(errcode.ListFailed, "the index page is cut short") }

@@ -1,0 +1,53 @@
+package web_test
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/backendtest"
+	"godwit/storage/backend/walk"
+)
+
+func TestListingTellsIndexesFromPagesAndFiles(t *testing.T) {
+	const page = "<html><title>Welcome</title></html>"
+	index := func(names ...string) (links string) {
+		for _, name := range names {
+			links += `<a href="` + name + `">` + name + "</a>\n"
+		}
+		return "<html><title>Index of /</title><pre>" + links + "</pre></html>"
+	}
+	// A value that begins with a slash is a redirect.
+	site := map[string]string{
+		"/pub/": index("a", "mirrored/", "moved/"), "/pub/mirrored/": "/mirror/pub/mirrored/", "/mirror/pub/mirrored/": index("b"), "/pub/moved/": "/pub/",
+		"/v1.2": "/v1.2/", "/v1.2/": page,
+		"/app": page, "/app/": page,
+		"/README": "text", "/README/": "/README",
+		"/page.html": page,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body := site[r.URL.Path]; {
+		case body == "":
+			http.NotFound(w, r)
+		case strings.HasPrefix(body, "/"):
+			http.Redirect(w, r, body, http.StatusFound)
+		default:
+			_, _ = io.WriteString(w, body)
+		}
+	}))
+	t.Cleanup(server.Close)
+	p := placeAt(t, server.Listener.Addr().String(), "")
+	backends := &backend.Resolver{}
+	backends.Register(backend.Fixed(p.Backend), "http")
+	for path, want := range map[string]string{
+		"pub": "a mirrored/b moved/!list.failed", "v1.2": "!list.failed", "app": "!list.failed", "README": "README", "page.html": "page.html",
+	} {
+		listing := walk.Place(t.Context(), backends, backend.Location{URL: p.Root.URL + path}, backend.ListOptions{Recursive: true})
+		if got := strings.Join(backendtest.Paths(listing), " "); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+}
