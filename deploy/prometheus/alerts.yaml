@@ -39,7 +39,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Writes to the state store fail"
-          description: "More than one write in a hundred fails or ends without an answer. Without the store a node stops its transfers after 5 s."
+          description: "More than one write in a hundred fails or ends without an answer. Without the store a node suspends its transfers after 5 s."
           runbook: docs/operations.md#godwitstatewritesfail
 
       - alert: GodwitDiskFills
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The state store is slow"
-          description: "One write in twenty takes {{ $value | humanizeDuration }} or longer. Nodes stop their transfers when it takes 5 s."
+          description: "One write in twenty takes {{ $value | humanizeDuration }} or longer. Nodes suspend their transfers when it takes 5 s."
           runbook: docs/operations.md#godwitstatestoreslow
 
       - alert: GodwitFencedWrites
