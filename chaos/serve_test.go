@@ -190,9 +190,13 @@ func TestDeadStore(t *testing.T) {
 	if left := records(t, s.data); len(left) > 0 {
 		t.Errorf("recorded: %v", left)
 	}
-	got := godwit(t, environment(t, env...), "serve", "--data-dir", t.TempDir(), "--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0",
+	waiting := start(t, environment(t, env...), "serve", "--data-dir", t.TempDir(), "--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0",
 		"--state-store", "s3://bucket/state?endpoint="+endpoint)
-	if got.code == 0 || !strings.Contains(got.stderr, "store") {
+	if err := errors.Join(waiting.AwaitStderr(t.Context(), "waiting for the state store"), waiting.Signal(os.Interrupt)); err != nil {
+		t.Fatal(err)
+	}
+	got := wait(t, waiting)
+	if got.code != 0 {
 		t.Errorf("exit %d: %s", got.code, got.stderr)
 	}
 	quiet(t, got.stderr+s.Stderr())

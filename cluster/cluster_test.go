@@ -62,6 +62,7 @@ func TestStartsAloneAndFindsTheOthers(t *testing.T) {
 func TestTopologiesAreValues(t *testing.T) {
 	inBubble(t, 4, func(t *testing.T, w *world) {
 		nodes := together(w, 5)
+		time.Sleep(time.Second) // for the watchers to connect
 		w.crash(nodes[4])
 		w.within(convergence, "n5 is dead", func() bool { return nodes[0].member("n5").Gone })
 		time.Sleep(time.Minute)
@@ -95,14 +96,14 @@ func TestCrashIsSeenAtOnce(t *testing.T) {
 	})
 }
 
-// TestCrashBeforeItIsWatched: one that no watcher ever met is asked by gossip
-// before a port that refuses proves anything.
+// TestCrashBeforeItIsWatched: a port that was never open may be blocked by a firewall, so it may
+// take gossip to find its node dead.
 func TestCrashBeforeItIsWatched(t *testing.T) {
 	inBubble(t, 15, func(t *testing.T, w *world) {
 		nodes := w.startMany(5)
 		w.within(convergence, "n1 sees n5", func() bool { return nodes[0].member("n5").Name != "" })
 		w.crash(nodes[4])
-		w.within(2*time.Second, "n5 is gone", func() bool { return nodes[0].member("n5").Gone })
+		w.within(convergence, "n5 is dead", func() bool { return nodes[0].member("n5").State == cluster.StateDead })
 	})
 }
 

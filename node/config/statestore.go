@@ -34,6 +34,7 @@ func ParseStateStore(raw string) (StateStore, error) {
 		if err != nil {
 			return StateStore{}, &Error{Key: "state-store", Message: "is not acceptable", Err: err}
 		}
+		cfg.AwaitRenewal = true
 		return StateStore{S3: cfg}, nil
 	}
 	return StateStore{}, Errorf("state-store", "must begin with dir:// or s3://")

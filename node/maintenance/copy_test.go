@@ -252,6 +252,26 @@ func TestImportLeavesAStoreInUseAlone(t *testing.T) {
 	}
 }
 
+// idleNodeStore is a store on which a node renews its lease only after that was woken.
+type idleNodeStore struct{ storage.RecordStore }
+
+func (s idleNodeStore) Get(ctx context.Context, key string) (storage.Record, error) {
+	rec, err := s.RecordStore.Get(ctx, key)
+	if lease := (&recordpb.Lease{}); err != nil || proto.Unmarshal(rec.Body, lease) != nil || lease.GetIdle() {
+		return rec, err
+	}
+	return leaseRenewingStore(s).Get(ctx, key)
+}
+
+func TestImportNoticesAnIdleNode(t *testing.T) {
+	w := newTestStore(t)
+	text, _ := export(t, w.records)
+	w.raw(lease.Prefix+"n1", marshal(t, &recordpb.Lease{Node: "n1", Incarnation: "i1", Idle: true}))
+	if err := importInto(t, idleNodeStore{w.records}, text, true); !errors.Is(err, ErrInUse) {
+		t.Errorf("%v", err)
+	}
+}
+
 // failingStore fails the k-th write.
 type failingStore struct {
 	storage.RecordStore

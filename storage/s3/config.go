@@ -39,6 +39,9 @@ type Config struct {
 	// Keys are fixed credentials. When zero they come from where the AWS command line
 	// has them.
 	Keys Keys
+	// AwaitRenewal makes expired credentials ErrUnavailable instead of ErrDenied. It is for those of
+	// the state store, which must be renewed before a node can do anything at all.
+	AwaitRenewal bool
 	// RootCAs replace the system's roots for https endpoints when not nil.
 	RootCAs *x509.CertPool
 	// Pool gives memory for parts; required by [OpenObjects].

@@ -38,7 +38,11 @@ func (t *exchange) fail(op, name string, n answers.RequestKind, err error) error
 		}
 		return &storage.Error{Op: op, Name: name, Kind: answers.Classify(n, r), Err: cause}
 	}
-	return &storage.Error{Op: op, Name: name, Kind: answers.Classify(n, r), Err: &answers.ResponseError{
+	kind := answers.Classify(n, r)
+	if t.awaitRenewal && strings.HasPrefix(resp.Code, aws.CodeExpired) {
+		kind = storage.ErrUnavailable
+	}
+	return &storage.Error{Op: op, Name: name, Kind: kind, Err: &answers.ResponseError{
 		Status: resp.StatusCode, Code: printable(resp.Code), RequestID: printable(resp.RequestID), Unsigned: t.unsigned,
 	}}
 }

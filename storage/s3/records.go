@@ -16,7 +16,6 @@ import (
 
 	"godwit/storage"
 	"godwit/storage/s3/answers"
-	"godwit/storage/s3/aws"
 )
 
 // Timeouts of one request for a record, including the response.
@@ -201,9 +200,6 @@ func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err e
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchBucket:
 		// Without its bucket it is unknown whether a record exists.
-		e.Kind = storage.ErrUnavailable
-	case aws.CodeExpired, aws.CodeExpired + "Exception":
-		// Temporary credentials are renewed, by this process or by whoever provides them.
 		e.Kind = storage.ErrUnavailable
 	case "ExistingObjectIsDirectory":
 		// No record key is a folder: versitygw says so when a create meets a

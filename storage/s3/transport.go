@@ -126,6 +126,8 @@ type exchange struct {
 
 	// unsigned is the reason why the request had no signature, "" if it had one.
 	unsigned string
+	// awaitRenewal is that of the Config.
+	awaitRenewal bool
 	// answer, when not nil, gets the body of the answer as it is read.
 	answer *bytes.Buffer
 
@@ -202,8 +204,8 @@ func (t *exchange) reader() io.ReadCloser {
 
 // exchangeTransport applies exchanges to requests.
 type exchangeTransport struct {
-	next                    *aws.Transport
-	unsigned, requesterPays bool
+	next                                  *aws.Transport
+	unsigned, requesterPays, awaitRenewal bool
 }
 
 func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -238,6 +240,7 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	case req.Header.Get("Authorization") == "":
 		t.unsigned = "no credentials were found in the AWS settings"
 	}
+	t.awaitRenewal = rt.awaitRenewal
 	start := time.Now()
 	resp, err := rt.next.Send(req, t.bucket, len(t.header) > 0 || t.query != "" || rt.requesterPays)
 	if err == nil && t.query != "" {
