@@ -35,6 +35,7 @@ func (s *Objects) As(a Account) (*Objects, error) {
 		return s, nil
 	}
 	cfg.unusable, cfg.requesterPays, cfg.unsigned = nil, a.RequesterPays, a.Unsigned
+	cfg.AwaitRenewal = cfg.AwaitRenewal && !ownIdentity && a.Profile == ""
 	if a.Profile != "" {
 		if err := cfg.useProfile(a.Profile); err != nil {
 			return nil, err
