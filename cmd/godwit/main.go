@@ -4,14 +4,19 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
+
+	"godwit/transfer/locator"
 )
 
 func main() {
 	postponeCollection()
 	addProcessors()
+	preloadCertificates(os.Args[1:])
 	os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
@@ -29,5 +34,13 @@ func postponeCollection() {
 func addProcessors() {
 	if n := runtime.GOMAXPROCS(0); n <= 2 && os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(2 * n)
+	}
+}
+
+// preloadCertificates starts to load the CA certificates of the system if an argument is a URL that
+// needs them. Loading takes about as long as starting the node, and would otherwise follow it.
+func preloadCertificates(args []string) {
+	if slices.ContainsFunc(args, func(arg string) bool { return locator.SchemeOf(arg).TLS }) {
+		go func() { _, _ = x509.SystemCertPool() }() // package x509 keeps the result and the error
 	}
 }

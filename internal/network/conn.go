@@ -29,6 +29,7 @@ type endConn struct {
 	deadline, broken atomic.Bool
 	over             chan struct{} // closed when nothing more can be read
 	once             sync.Once
+	ahead            readAhead
 }
 
 func newEndConn(conn net.Conn, stallAfter time.Duration) *endConn {
@@ -37,7 +38,7 @@ func newEndConn(conn net.Conn, stallAfter time.Duration) *endConn {
 
 // Read implements io.Reader.
 func (c *endConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
+	n, err := c.ahead.read(c.Conn, p)
 	if err != nil {
 		c.ended.Store(true)
 		c.end()

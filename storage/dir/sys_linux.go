@@ -36,6 +36,15 @@ func reserve(f *os.File, size int64) error {
 	if size <= 0 {
 		return nil
 	}
+	// On tmpfs, fallocate allocates every page before the first byte can be written, and gains nothing
+	// but the early error.
+	var stat unix.Statfs_t
+	if unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC {
+		if stat.Blocks > 0 && uint64(size) > stat.Bavail*uint64(stat.Bsize) {
+			return os.NewSyscallError("fstatfs", unix.ENOSPC)
+		}
+		return nil
+	}
 	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, 0, size)
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
 		return nil

@@ -77,6 +77,7 @@ func (o *Objects) ContinuePart(ctx context.Context, up storage.Upload, beginning
 		_ = p.Close()
 		return nil, disk.Error(op, up.Name, storage.ErrUnavailable, err)
 	}
+	p.uploadBegun(up.ID) // the folder may have been opened again since Begin
 	return &partWriter{
 		o: o, p: p, file: file, up: up, buf: buf,
 		number: beginning.Number, offset: beginning.Offset, size: size, length: beginning.Size, crc: beginning.CRC64,

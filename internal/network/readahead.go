@@ -1,0 +1,50 @@
+package network
+
+import (
+	"io"
+	"sync"
+)
+
+const (
+	// readAheadSize is the number of bytes that are read at once from a connection that has a backlog.
+	readAheadSize = 128 << 10
+	// minBulkRead is the smallest read that suggests bulk data if it fills its buffer: a full TLS record.
+	minBulkRead = 16 << 10
+)
+
+var readAheadBuffers = sync.Pool{New: func() any { return new([readAheadSize]byte) }}
+
+// readAhead combines the small reads of crypto/tls, which asks for one or two records at a time, into
+// fewer system calls. It holds a buffer only while bytes arrive faster than they are read, so slow and
+// idle connections need no memory. The zero value is ready.
+type readAhead struct {
+	mu sync.Mutex // held during a read
+	// backlog reports that the last read from the connection filled its buffer.
+	backlog bool
+	// unread are the bytes of buffer that were not returned yet. Err follows them.
+	buffer *[readAheadSize]byte
+	unread []byte
+	err    error
+}
+
+func (a *readAhead) read(conn io.Reader, p []byte) (int, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.buffer == nil {
+		if !a.backlog || len(p) >= readAheadSize/2 {
+			n, err := conn.Read(p)
+			a.backlog = n == len(p) && minBulkRead <= n && n < readAheadSize/2
+			return n, err
+		}
+		a.buffer = readAheadBuffers.Get().(*[readAheadSize]byte)
+		n, err := conn.Read(a.buffer[:])
+		a.backlog, a.unread, a.err = n == readAheadSize, a.buffer[:n], err
+	}
+	n := copy(p, a.unread)
+	if a.unread = a.unread[n:]; len(a.unread) > 0 {
+		return n, nil
+	}
+	readAheadBuffers.Put(a.buffer)
+	a.buffer, a.unread = nil, nil
+	return n, a.err
+}
