@@ -36,14 +36,15 @@ func (p Place) testStat(t *testing.T) {
 		name, want := fmt.Sprint("stat/", size), noise(1, size)
 		p.Files.Put(t, name, want, longAgo)
 		info := p.stat(t, name)
-		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() || keepsTimes && !info.ModTime.Equal(longAgo) {
+		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() != p.NoVersions ||
+			keepsTimes && !p.NoVersions && !info.ModTime.Equal(longAgo) {
 			t.Errorf("Stat(%q) = %+v", name, info)
 		}
 		r, got, err := p.read(t, p.at(name).Request())
 		if err != nil || !bytes.Equal(got, want) {
 			t.Fatalf("Open(%q): %d bytes, %v", name, len(got), err)
 		}
-		if r.Size != info.Size || r.Offset != 0 || !r.Validator.Strong() || !r.Validator.Same(info.Validator) {
+		if r.Size != info.Size || r.Offset != 0 || r.Validator.Strong() == p.NoVersions || !r.Validator.Same(info.Validator) {
 			t.Errorf("Open(%q) = %+v, but Stat = %+v", name, r, info)
 		}
 	}

@@ -32,6 +32,9 @@ type Place struct {
 	Relay *Relay
 	// ReadOnly and NoListing describe a server that lacks what the backend could do.
 	ReadOnly, NoListing bool
+	// NoVersions describes a server that reports neither times nor entity tags. The backend must not
+	// claim to know a version then, so that no download is resumed.
+	NoVersions bool
 }
 
 // Files reads and writes the files of a Place. Names are relative, with slashes and without escapes.
@@ -48,7 +51,9 @@ func Run(t *testing.T, p Place) {
 	t.Run("Missing", p.testMissing)
 	t.Run("Ranges", p.testRanges)
 	t.Run("Names", p.testNames)
-	t.Run("Changed", p.testChanged)
+	if !p.NoVersions {
+		t.Run("Changed", p.testChanged)
+	}
 	if p.Relay != nil {
 		t.Run("CutReads", p.testCutReads)
 	}

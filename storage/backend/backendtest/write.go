@@ -125,7 +125,7 @@ func (s *sending) attempt(ctx context.Context) *errcode.Error {
 	if f == nil {
 		return nil
 	}
-	if f.Lost {
+	if f.Lost || f.Err.Code == errcode.SessionLost {
 		s.Session = remote.Session{Protocol: s.Session.Protocol}
 	}
 	return f.Err

@@ -28,8 +28,8 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed is the reply 550 with which the server has refused to describe the file, or nil.
-	undescribed error
+	// undescribed: asked for size and time, the server has replied that the file is unavailable.
+	undescribed bool
 	// data is nil if no content was requested; ended: it is closed.
 	data  *ftp.Response
 	ended bool
@@ -50,11 +50,12 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	}
 	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
 	// with 550 for files that they send.
-	if info == fileserver.UnknownFile && codeOf(refusal) == ftp.StatusFileUnavailable {
-		if req.Size >= 0 {
+	if info == fileserver.UnknownFile {
+		code := codeOf(refusal)
+		if code == ftp.StatusFileUnavailable && req.Size >= 0 {
 			return nil, refusal
 		}
-		b.undescribed = refusal
+		b.undescribed = code == ftp.StatusFileUnavailable || code == ftp.StatusFileActionIgnored
 	}
 	r, e := info.Answer(req)
 	if e != nil {
@@ -70,6 +71,9 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if b.data, err = b.conn.retrieve(b.path, r.Offset); err != nil {
 		if code := codeOf(err); r.Offset > 0 && code != 0 && code != ftp.StatusNotAvailable {
 			return nil, errNoRestart
+		}
+		if b.undescribed && codeOf(err) == ftp.StatusPageTypeUnknown { // "rclone serve ftp" has this code for a missing file
+			return nil, errMissing()
 		}
 		return nil, err
 	}

@@ -59,8 +59,8 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 		return backend.Info{}, err
 	}
 	_ = r.Body.Close() // the body is empty
-	if b.undescribed != nil {
-		return backend.Info{}, refused(b.undescribed)
+	if b.undescribed {
+		return backend.Info{}, errMissing()
 	}
 	return r.Info(), nil
 }
@@ -153,11 +153,15 @@ func refused(err error) error {
 	case code == 0:
 		return err
 	case code == ftp.StatusFileUnavailable:
-		return &errcode.Error{Code: errcode.SourceMissing, Message: "there is no such file on the server, or this user may not read it; a path from the root is written ftp://HOST//PATH"}
+		return errMissing()
 	case code == ftp.StatusNotLoggedIn:
 		return &errcode.Error{Code: errcode.Login, Message: "the server wants another login for this file"}
 	case code >= 500:
 		return errcode.Errorf(errcode.Status, "the server refuses to send the file: %s", replyOf(err))
 	}
 	return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now: %s", replyOf(err))
+}
+
+func errMissing() error {
+	return &errcode.Error{Code: errcode.SourceMissing, Message: "there is no such file on the server, or this user may not read it; a path from the root is written ftp://HOST//PATH"}
 }

@@ -35,6 +35,9 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	}
 	w := &writer{target: t, progress: p, from: from}
 	err := w.send(ctx)
+	if w.started && !w.inPlace() && codeOf(err) == ftp.StatusFileActionIgnored {
+		err = w.afterLateRefusal(ctx, err)
+	}
 	if errors.Is(err, errNoResume) {
 		w.appends = true
 		err = w.send(ctx)
@@ -99,6 +102,28 @@ func (w *writer) send(ctx context.Context) error {
 		return nil
 	}
 	return w.with(ctx, w.publish)
+}
+
+// afterLateRefusal handles servers that accept every STOR and open the file only afterwards, as
+// "rclone serve ftp" does. If nothing was written, a folder is missing or the server cannot resume.
+func (w *writer) afterLateRefusal(ctx context.Context, refusal error) error {
+	err := w.with(ctx, func(a *attempt) error {
+		there, err := a.lookup(w.partial)
+		switch {
+		case err != nil:
+			return err
+		case w.from > 0 && there.size <= w.from:
+			return upload.StartOver("the server does not resume a partial file")
+		case w.from > 0 || !there.missing || path.Dir(w.partial) == ".":
+			return refusal
+		}
+		return a.makeFolders(path.Dir(w.partial))
+	})
+	if err != nil {
+		return err
+	}
+	w.started = false
+	return w.send(ctx)
 }
 
 // write writes the content. A new file is created with the folders that it needs.

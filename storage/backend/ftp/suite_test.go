@@ -33,7 +33,10 @@ func TestSuite(t *testing.T) {
 			}
 			client := ftp.New(network.Config{Policy: egress.ForegroundPolicy()})
 			t.Cleanup(client.Close)
-			backendtest.Run(t, backendtest.Place{Backend: client, Root: root, Files: backendtest.Folder(folder), Relay: relay})
+			backendtest.Run(t, backendtest.Place{
+				Backend: client, Root: root, Files: backendtest.Folder(folder), Relay: relay,
+				NoVersions: name == "rclone", // it does not announce MDTM
+			})
 		})
 	}
 }

@@ -84,7 +84,8 @@ func TestSuite(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(folder, "bucket"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		addr := backendtest.Rclone(t, "s3", folder, "--auth-key", s3test.AccessKey+","+s3test.SecretKey)
+		addr := backendtest.Rclone(t, "s3", folder, "--auth-key", s3test.AccessKey+","+s3test.SecretKey,
+			"--dir-cache-time", "1m") // all changes pass through the server
 		backendtest.Run(t, placeAt(t, "http://"+addr))
 	})
 }
