@@ -3,10 +3,9 @@
 //
 // # Order
 //
-// Members run in the order of their rank: the time of creation plus a delay for low
-// priorities ([request.Rank]). A move replaces the time of creation, so that the
-// rank fits between those of the neighbors. A member of higher priority that comes
-// later may still run before a moved one.
+// Members run in the order of their rank: the time of creation plus an offset for the priority
+// ([request.Rank]). A move records a place, so that the rank fits between those of the neighbors.
+// A member of higher priority that comes later may still run before a moved one.
 //
 // # Turns
 //
