@@ -67,8 +67,9 @@ type queue struct {
 
 // branch has the waiting jobs of an account.
 type branch struct {
-	// inUse is a copy from usage. served is the value of usage.grants when the branch was created
-	// or last got a slot; it is 0 below the level of groups, where age decides.
+	// inUse is a copy from usage. served makes branches take turns: a new branch comes last, but
+	// before the branch that got the latest slot. It is 0 below the level of groups, where age
+	// decides.
 	inUse  int
 	served uint64
 	// first is the job that is next in this branch.
@@ -124,7 +125,7 @@ func (q *queue) edit(b *branch, p path, level int, change func(leaf *branch)) {
 	if !known {
 		child = &branch{inUse: q.usage.slots[p.account(level)], jobs: waiters{before: (*waiter).before}}
 		if level <= groupLevel {
-			child.served = q.usage.grants
+			child.served = 2 * q.usage.grants
 		}
 	}
 	q.edit(child, p, level+1, change)
@@ -157,7 +158,7 @@ func (q *queue) reorderBranch(b *branch, p path, level int, granted bool) {
 	child := b.children[p[level]]
 	child.inUse = q.usage.slots[p.account(level)]
 	if granted && level <= groupLevel {
-		child.served = q.usage.grants
+		child.served = 2*q.usage.grants + 1
 	}
 	q.reorderBranch(child, p, level+1, granted)
 	heap.Fix(&b.order, child.index)

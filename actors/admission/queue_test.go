@@ -51,6 +51,23 @@ func TestConnectionsAreSharedByGroup(t *testing.T) {
 	wantAdmitted(t, s, at(3), map[string]int{"a/x": 4, "b/x": 4})
 }
 
+// A job that uses all connections to its host does not keep the next one out while a backlog for
+// another host takes every free slot.
+func TestAConnectionIsReadyForTheNextSlot(t *testing.T) {
+	s := newScheduler(2, 8)
+	s.add(newRequest("large"))
+	addMany(s, 50, "backlog", "x", request.PriorityDefault, at(0))
+	wantAdmitted(t, s, at(0), map[string]int{"/h": 1, "backlog/x": 1})
+	s.connectionsChanged("large", at(0))
+	addMany(s, 1, "single", "h", request.PriorityDefault, at(1))
+	s.admit(at(1))
+	if change := s.connectionsChanged("large", at(1)); change != nil {
+		s.closed(change, at(1))
+	}
+	s.remove("backlog/x/DEFAULT0")
+	wantAdmitted(t, s, at(2), map[string]int{"single/h": 1})
+}
+
 func TestGroupsTakeTurnsAtOneSlot(t *testing.T) {
 	s := newScheduler(1, 1)
 	addMany(s, 50, "a", "x", request.PriorityDefault, at(0))

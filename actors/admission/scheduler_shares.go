@@ -54,13 +54,17 @@ func (s *scheduler) leaveHost(g *grant) {
 }
 
 // share returns how many connections each job may open to a host: its limit, divided among running
-// jobs and those that only wait for a connection.
+// jobs and those that only wait for a connection. If jobs wait for a slot that another host may
+// free, one connection stays unused: otherwise that slot would always go to other hosts.
 func (s *scheduler) share(host string, now time.Time) int {
-	jobs := s.perHost[host]
+	jobs, limit := s.perHost[host], s.limit(host, now)
+	if !s.hasSlot() && s.queued[host] > 0 && jobs < len(s.running) {
+		limit--
+	}
 	if h := s.blocked[host]; h != nil {
 		jobs += min(h.Len(), max(0, s.slots-len(s.running)+s.silent))
 	}
-	return max(1, s.limit(host, now)/max(1, jobs))
+	return max(1, limit/max(1, jobs))
 }
 
 // connectionsChanged returns the message about how many connections a running job may open, nil if

@@ -324,7 +324,11 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 	}
 	for host, n := range running {
 		all := n + min(held[host], slots-len(m.running))
-		if share := a.share(host, now); share < 1 || share*n > hostConnections || (share+1)*all <= hostConnections {
+		usable := hostConnections
+		if len(m.running) == slots && n < slots && a.queued[host] > 0 {
+			usable-- // for the job that gets the next slot
+		}
+		if share := a.share(host, now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])
 		}
 	}
