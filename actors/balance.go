@@ -13,8 +13,12 @@ import (
 	"godwit/actors/shard"
 )
 
-// giveTimeout is how long the check that a shard can move stays valid.
-const giveTimeout = time.Second
+const (
+	// giveTimeout is how long the check that a shard can move stays valid.
+	giveTimeout = time.Second
+	// maxStoreLag is how long a read of the owners may take on a node that gives or receives work.
+	maxStoreLag = 600 * time.Millisecond
+)
 
 // balancing returns what admission needs to move work to other nodes, nil without gossip.
 func (s *System) balancing() *admission.Balancing {
@@ -25,9 +29,15 @@ func (s *System) balancing() *admission.Balancing {
 		Gossip: s.cfg.Gossip, Owners: s.owners.Table, Give: s.giveShards,
 		Capacity: func() (int64, bool) {
 			rate, closed := s.cfg.Links.NodeRate()
-			return rate, closed || s.cfg.Constrained != nil && s.cfg.Constrained()
+			return rate, closed || s.storeLags() || s.cfg.Constrained != nil && s.cfg.Constrained()
 		},
 	}
+}
+
+// storeLags reports whether the state store is out of reach or too slow for a move. A node without
+// the store looks idle, and would attract all work.
+func (s *System) storeLags() bool {
+	return s.owners.Lags(maxStoreLag) || time.Since(s.lease.Guard.LastLate()) < maxStoreLag
 }
 
 // giveShards starts to move the shards that can move without harm, and returns the others.
@@ -38,7 +48,7 @@ func (s *System) giveShards(ctx context.Context, gifts []admission.Gift) (refuse
 	recipients, counts := map[int]ownership.Owner{}, map[string]int{}
 	for _, g := range gifts {
 		movable, err := askFor[shard.Movable](ctx, s, s.registry, &shard.MayMove{Shard: g.Shard, Resumable: g.Running})
-		if err != nil || !movable {
+		if err != nil || !bool(movable) || s.storeLags() {
 			refused = append(refused, g.Shard)
 			continue
 		}

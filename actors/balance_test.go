@@ -27,6 +27,8 @@ type balanced struct {
 	loads       map[string]placement.Load
 	ownerWrites atomic.Int64
 	ids         int
+	// cutOff makes the store unreachable for n3, constrained gives it a shortage.
+	cutOff, constrained atomic.Bool
 }
 
 // gossip is the gossip of one node.
@@ -64,6 +66,15 @@ func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 		}
 		for _, name := range []string{"n1", "n2", "n3"} {
 			c.config = func(cfg *actors.Config) {
+				if name == "n3" {
+					cfg.Constrained = c.constrained.Load
+					cfg.Records = (&storagetest.Faults{Hook: func(storagetest.Call) storagetest.Fault {
+						if c.cutOff.Load() {
+							return storagetest.Refused()
+						}
+						return storagetest.Fault{}
+					}}).Records(cfg.Records)
+				}
 				if cfg.Slots = slots; name != old {
 					cfg.Gossip = gossip{c, name}
 				}
@@ -174,6 +185,34 @@ func TestNothingMovesBesideANodeThatReportsNoLoad(t *testing.T) {
 		ids := c.createOn("n1", "t", 6, request.PriorityDefault)
 		settle(5 * time.Second)
 		c.wantRunning(ids, map[string]int{"n1": 2})
+	})
+}
+
+func TestNodeThatCannotWorkAttractsNothing(t *testing.T) {
+	for _, fault := range []string{"store", "shortage"} {
+		inBalanced(t, 2, "", func(c *balanced) {
+			c.cutOff.Store(fault == "store")
+			c.constrained.Store(fault == "shortage")
+			settle(8 * time.Second)
+			ids := c.createOn("n1", "once", 6, request.PriorityDefault)
+			settle(5 * time.Second)
+			if owners, want := c.owners(ids), map[string]int{"n1": 4, "n2": 2}; !maps.Equal(owners, want) {
+				c.Errorf("%s: the owners are %v, want %v", fault, owners, want)
+			}
+		})
+	}
+}
+
+func TestLostHintIsRepeated(t *testing.T) {
+	inBalanced(t, 2, "", func(c *balanced) {
+		settle(30 * time.Second) // idle nodes read the owners seldom
+		var hints atomic.Int64
+		c.refused.set(func(_, kind string) bool { return kind == "owners" && hints.Add(1) <= 2 })
+		c.createOn("n1", "once", 6, request.PriorityDefault)
+		settle(3 * time.Second)
+		if active, _ := c.source.Active(); active != 6 {
+			c.Errorf("%d downloads run, want 6", active)
+		}
 	})
 }
 

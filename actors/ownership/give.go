@@ -62,6 +62,17 @@ func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	}
 }
 
+// Lags reports whether this node has been unable to read the table for a duration. It would not
+// notice the shards that it is given.
+func (d *Directory) Lags(by time.Duration) bool {
+	keeper := d.keeper.Load()
+	if keeper == nil {
+		return true
+	}
+	since := keeper.unread.Load()
+	return since != nil && time.Since(*since) >= by
+}
+
 // Table returns the last known table, which must not be changed; nil if there is none.
 func (d *Directory) Table() Table {
 	if table := d.table.Load(); table != nil {

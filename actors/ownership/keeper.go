@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/cluster/placement"
@@ -52,6 +53,8 @@ type Keeper struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
+	// unread is since when a change of the table waits to be read, or nil.
+	unread atomic.Pointer[time.Time]
 
 	// The following fields are used by Run only.
 	shards *HeldShards
@@ -104,6 +107,7 @@ func (k *Keeper) SetTopology(t placement.Topology) {
 
 // TableChanged makes the Keeper read the table again.
 func (k *Keeper) TableChanged() {
+	k.unread.CompareAndSwap(nil, new(time.Now()))
 	k.update(func(n *updates) { n.tableChanged = true })
 }
 
@@ -245,6 +249,7 @@ func (k *Keeper) readTable(ctx context.Context) error {
 		k.cfg.Changed(t)
 	}
 	k.read = time.Now()
+	k.unread.Store(nil)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"godwit/actors/retry"
 	"godwit/cluster/placement"
 	"godwit/panics"
 )
@@ -80,11 +81,22 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 	}
 	for _, member := range t.Others(k.cfg.Self.Node) {
 		if concerned[member.Name] {
-			panics.Go(ctx, func() {
-				ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-				defer cancel()
-				_ = k.cfg.Hint(ctx, member) // it reads the table soon in any case
-			})
+			panics.Go(ctx, func() { k.sendHint(ctx, member) })
+		}
+	}
+}
+
+// hintAttempts is how often a hint is sent. An idle member that gets none reads the table only
+// after idleReadInterval.
+const hintAttempts = 4
+
+func (k *Keeper) sendHint(ctx context.Context, member placement.Member) {
+	for range hintAttempts {
+		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		err := k.cfg.Hint(attempt, member)
+		cancel()
+		if err == nil || retry.Sleep(ctx, leaseCheckInterval) != nil {
+			return
 		}
 	}
 }
