@@ -1,6 +1,8 @@
 package transfer
 
 import (
+	"time"
+
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -116,16 +118,18 @@ func (m *machine) sendSource(size int64) {
 // onSourceLost handles a source that does not deliver the recorded version. The last bytes were
 // withheld, so the destination has completed nothing.
 func (m *machine) onSourceLost(err *errcode.Error) {
+	// Without a date, a new tag is a new version the first time, and then a sign of unstable tags.
+	newTag := err.Code == errcode.OtherCopy && m.Gen.Validator.LastModified == ""
 	switch {
 	case err.Code == errcode.Mismatch:
 		m.end(PhaseFailed, err)
 		return
-	case err.Code.Class() == errcode.Transient && !m.hasFailedTooOften():
+	case err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
 		// Another server behind the same name may have the recorded version.
 		m.Session.Sent = m.Session.Sent && m.Spec.Outgoing.InPlace
 		m.retryLater(err, m.Spec.Retries)
 		return
-	case err.Code == errcode.SourceChanged:
+	case err.Code == errcode.SourceChanged, newTag && m.Changes == 0:
 		m.Changes++
 	default:
 		m.fallBack(FallbackWhole, 0, err)
@@ -137,7 +141,9 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	m.Session.Sent = false
 	left := m.dropSession()
 	m.forgetSource()
-	m.requeue(err)
+	m.Err = err
+	m.halt()
+	m.queue(time.Time{})
 	m.removeAll(left)
 }
 

@@ -2,6 +2,7 @@ package lease
 
 import (
 	"context"
+	"io"
 
 	"godwit/storage"
 )
@@ -60,6 +61,14 @@ func (g *Guard) Objects(store storage.ObjectStore) storage.ObjectStore {
 type guardedObjects struct {
 	storage.ObjectStore
 	guard *Guard
+}
+
+// OpenRange implements [storage.RangeOpener], also for a store that reads to the end.
+func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, storage.ObjectInfo, error) {
+	if ranges, ok := s.ObjectStore.(storage.RangeOpener); ok {
+		return ranges.OpenRange(ctx, name, offset, length)
+	}
+	return s.Open(ctx, name, offset)
 }
 
 // guardedSites is a guarded store with several servers.

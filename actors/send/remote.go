@@ -112,7 +112,8 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 		_ = resp.Body.Close()
 		return nil
 	}
-	if backend.AsError(err).Code == errcode.SourceChanged {
+	// With the same date, another tag is only that of another server behind the same name.
+	if code := backend.AsError(err).Code; code == errcode.SourceChanged || code == errcode.OtherCopy && s.Request.Validator.LastModified == "" {
 		return err
 	}
 	return nil

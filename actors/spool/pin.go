@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -103,7 +104,7 @@ func pin(ctx context.Context, store storage.ObjectStore, source, field string) (
 		return request.Pin{}, e
 	}
 	// The source is opened, so that missing permissions are found at once.
-	body, info, err := store.Open(ctx, places.Name(source), 0)
+	body, info, err := openFirstByte(ctx, store, places.Name(source))
 	if err == nil {
 		_ = body.Close()
 		return send.PinOf(info), nil
@@ -115,6 +116,14 @@ func pin(ctx context.Context, store storage.ObjectStore, source, field string) (
 		e.Code, e.Message = errcode.SourceMissing, "there is nothing at the source"
 	}
 	return request.Pin{}, &e
+}
+
+// openFirstByte opens an object without making its server send all of it.
+func openFirstByte(ctx context.Context, store storage.ObjectStore, name string) (io.ReadCloser, storage.ObjectInfo, error) {
+	if ranges, ok := store.(storage.RangeOpener); ok {
+		return ranges.OpenRange(ctx, name, 0, 1)
+	}
+	return store.Open(ctx, name, 0)
 }
 
 // checkContent compares the size of the content with the declared size, and with what fits into a

@@ -65,7 +65,7 @@ or --dest- form of the option takes precedence.`,
 	addIfExists(cmd, &c.get.spec.ifExists, "what to do when the destination exists (default fail; an HTTP server decides itself)")
 	c.get.Add(cmd)
 	c.downloadOnly = flagsAddedBy(cmd, c.get.addFileFlags, c.get.spec.addOwn)
-	c.uploadOnly = flagsAddedBy(cmd, c.upload.addOwn)
+	c.uploadOnly = slices.DeleteFunc(flagsAddedBy(cmd, c.upload.addOwn), func(name string) bool { return name == "part-size" })
 	c.source.add(cmd, "source", "source")
 	c.destination.add(cmd, "dest", "destination")
 	return cmd
@@ -115,7 +115,7 @@ func (c *copyCommand) run(ctx context.Context, source, destination string) error
 	if err := g.spec.network.load(g.App, &g.Target); err != nil {
 		return err
 	}
-	g.out = destination
+	g.out, g.spec.plain.PartSize = destination, int64(c.upload.partSize)
 	return g.download(ctx, []string{source})
 }
 

@@ -1,0 +1,137 @@
+// Package placetest runs a place of every kind in the process of a test, for tests that copy between
+// all of them.
+package placetest
+
+import (
+	"bytes"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/net/webdav"
+
+	"godwit/storage/backend/ftp/ftptest"
+	"godwit/storage/backend/sftp/sftptest"
+	"godwit/storage/backend/webtest"
+	"godwit/storage/s3/s3test"
+	"godwit/transfer/locator"
+)
+
+// Place is a folder that is a source or a destination.
+type Place struct {
+	// Kind is the scheme. URL is that of the folder, with the login and with a slash at the end.
+	Kind, URL string
+	// Flags are the options of godwit cp that the place needs.
+	Flags []string
+	// Put stores a file that was last modified long ago. Only sources have it.
+	Put func(name string, content []byte)
+	// Get returns a file, nil if there is none. Only destinations have it.
+	Get func(name string) []byte
+	// Folder has the files of a local place or a file server.
+	Folder string
+}
+
+// Sources starts one source of each kind; the local one is in a folder. The S3 source is on a server
+// of its own.
+func Sources(t *testing.T, folder string) []Place {
+	t.Helper()
+	web, fake := inFolder(t, "http", t.TempDir()), s3test.NewFake(t)
+	web.URL = serve(t, "http", "reader", http.FileServer(http.Dir(web.Folder)))
+	bucket := Place{Kind: "s3", URL: "s3://from/", Flags: []string{"--source-endpoint-url", fake.Endpoint}}
+	bucket.Put = func(name string, content []byte) { PutObject(t, fake, "from/"+name, content) }
+	return append(fileServers(t, folder, "source"), bucket, web)
+}
+
+// Destinations starts one destination of each kind; the local one is in a folder, and the one in S3
+// on a server.
+func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
+	t.Helper()
+	sink := webtest.NewSink(t, webtest.SinkOptions{})
+	web := Place{Kind: "http", URL: sink.URL("/"), Flags: []string{"--protocol", "content-range", "--part-size", "1M"}}
+	web.Get = func(name string) []byte {
+		o, _ := sink.Object("/" + name)
+		return o.Data
+	}
+	bucket := Place{Kind: "s3", URL: "s3://results/", Get: func(name string) []byte { return fake.Objects()["results/"+name] }}
+	return append(fileServers(t, folder, "dest"), bucket, web)
+}
+
+// fileServers starts the places that have real folders. End starts the names of their flags.
+func fileServers(t *testing.T, folder, end string) []Place {
+	t.Helper()
+	local, secure, plain, dav := inFolder(t, "file", folder), inFolder(t, "sftp", t.TempDir()), inFolder(t, "ftp", t.TempDir()), inFolder(t, "webdav", t.TempDir())
+	local.URL = locator.FileURL(folder + "/")
+	server := sftptest.New(t, secure.Folder, nil)
+	secure.URL = "sftp://" + sftptest.User + ":" + sftptest.Password + "@" + server.Addr + "/~/"
+	secure.Flags = []string{"--" + end + "-host-key", ssh.FingerprintSHA256(server.HostKey)}
+	plain.URL = "ftp://" + ftptest.User + ":" + ftptest.Password + "@" + ftptest.New(t, plain.Folder).Addr + "/"
+	dav.URL = serve(t, "webdav", end, &webdav.Handler{FileSystem: webdav.Dir(dav.Folder), LockSystem: webdav.NewMemLS()})
+	return []Place{local, secure, plain, dav}
+}
+
+func inFolder(t *testing.T, kind, folder string) Place {
+	t.Helper()
+	check(t, os.MkdirAll(folder, 0o700))
+	return Place{
+		Kind: kind, Folder: folder,
+		Put: func(name string, content []byte) {
+			path, hourAgo := filepath.Join(folder, name), time.Now().Add(-time.Hour)
+			check(t, os.WriteFile(path, content, 0o600))
+			check(t, os.Chtimes(path, hourAgo, hourAgo))
+		},
+		Get: func(name string) []byte {
+			content, _ := os.ReadFile(filepath.Join(folder, name))
+			return content
+		},
+	}
+}
+
+// serve serves a handler to one user, and returns its URL. Any other login fails the test.
+func serve(t *testing.T, scheme, user string, handler http.Handler) string {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if name, _, _ := r.BasicAuth(); name != user {
+			t.Errorf("the %s server of %s got the login of %q", scheme, user, name)
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return scheme + "://" + user + ":secret@" + server.Listener.Addr().String() + "/"
+}
+
+// PutObject stores "bucket/key" on a server.
+func PutObject(t *testing.T, fake *s3test.Fake, name string, content []byte) {
+	t.Helper()
+	w := httptest.NewRecorder()
+	fake.ServeHTTP(w, httptest.NewRequest(http.MethodPut, (&url.URL{Path: "/" + name}).EscapedPath(), bytes.NewReader(content)))
+	if w.Code != http.StatusOK {
+		t.Errorf("storing %s: status %d", name, w.Code)
+	}
+}
+
+// Leftovers returns the temporary files below a folder, which may be "".
+func Leftovers(folder string) (paths []string) {
+	_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error { // a missing folder has none
+		if strings.Contains(filepath.Base(path), ".godwit-") {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Error(err)
+	}
+}
