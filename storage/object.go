@@ -33,7 +33,7 @@ type Limits struct {
 }
 
 // StreamBuffer is the memory in bytes that a part streamed into a store which
-// is not Buffered needs. It may take more while memory is plentiful.
+// is not Buffered needs.
 const StreamBuffer = 256 << 10
 
 // Upload names one object under construction.

@@ -144,29 +144,3 @@ func TestPartialNames(t *testing.T) {
 		}
 	})
 }
-
-// Large buffers take a small share of the budget, so that it lasts for nearly as many connections.
-func TestLargeBuffersAreFew(t *testing.T) {
-	const budget, connections = 256 << 20, 900
-	pool := storage.NewBufferPool(budget)
-	o := &Objects{buffers: pool}
-	if n := o.bufferSize(preferredPart - 1); n != storage.StreamBuffer {
-		t.Errorf("a small part gets %d bytes", n)
-	}
-	large := 0
-	for range connections {
-		n := o.bufferSize(preferredPart)
-		if n == largeBuffer {
-			large++
-		}
-		if pool.InUse()+int64(n) > budget {
-			t.Fatal("the budget is used up")
-		}
-		if _, err := pool.Get(t.Context(), n); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if large != 8 {
-		t.Errorf("%d large buffers, want 8", large)
-	}
-}

@@ -17,15 +17,14 @@ import (
 // are synced soon anyway.
 const minWriteback = 1 << 20
 
-// Parts get buffers of largeBuffer bytes until one in largeBufferShare of the budget is in use.
-const (
-	largeBuffer      = 1 << 20
-	largeBufferShare = 32
-)
+// maxWrite is the largest number of bytes in one write. Linux backs a larger write with a larger
+// contiguous block of page cache. Such blocks are rare, and a virtual machine may have returned them
+// to its host: writes of 256 KiB then cost 2.6 times the CPU time, and writes of 1 MiB four times.
+const maxWrite = 64 << 10
 
 // partWriter streams one part into the partial file through one buffer. The
 // checksum is taken of each read while its bytes are in the processor's cache,
-// and the file is written in whole buffers.
+// and the file is written when the buffer is full.
 type partWriter struct {
 	o    *Objects
 	p    *objectFolder
@@ -71,7 +70,7 @@ func (o *Objects) ContinuePart(ctx context.Context, up storage.Upload, beginning
 		_ = p.Close()
 		return nil, noUpload(op, up, err)
 	}
-	buf, err := o.buffers.Get(ctx, o.bufferSize(size))
+	buf, err := o.buffers.Get(ctx, storage.StreamBuffer)
 	if err != nil {
 		_ = file.Close()
 		_ = p.Close()
@@ -82,15 +81,6 @@ func (o *Objects) ContinuePart(ctx context.Context, up storage.Upload, beginning
 		o: o, p: p, file: file, up: up, buf: buf,
 		number: beginning.Number, offset: beginning.Offset, size: size, length: beginning.Size, crc: beginning.CRC64,
 	}, nil
-}
-
-// bufferSize returns the size of the buffer for a part. A large one saves a third of the CPU time
-// of a fast download; many slow ones would gain nothing for the memory.
-func (o *Objects) bufferSize(partSize int64) int {
-	if partSize >= preferredPart && o.buffers.InUse()+largeBuffer <= o.buffers.Budget()/largeBufferShare {
-		return largeBuffer
-	}
-	return storage.StreamBuffer
 }
 
 // ReadFrom implements [storage.PartWriter].
@@ -120,7 +110,10 @@ func (w *partWriter) ReadFrom(r io.Reader) (int64, error) {
 // flush writes the buffer. After an error the buffer keeps its content.
 func (w *partWriter) flush(op string) error {
 	at := w.offset + w.length - int64(w.buffered)
-	_, err := w.file.WriteAt(w.buf[:w.buffered], at)
+	var err error
+	for done := 0; done < w.buffered && err == nil; done += maxWrite {
+		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
+	}
 	if errors.Is(err, syscall.EPERM) {
 		return disk.Invalid(op, w.up.Name, "the file system takes a file only in one piece; mount it with --vfs-cache-mode writes if it is one of rclone")
 	}
