@@ -23,7 +23,9 @@ const (
 	// maxStartWait is how long a new node waits for shards from others.
 	maxStartWait = 2 * time.Second
 	// leaseCheckInterval is the interval for reading the leases of owners that may have ended.
-	leaseCheckInterval = 500 * time.Millisecond
+	leaseCheckInterval = 250 * time.Millisecond
+	// errorBackoff is the delay after an error of the store.
+	errorBackoff = 500 * time.Millisecond
 	// conflictBackoff is the delay after maxConflicts write conflicts in a row. There is no delay
 	// before, because each conflict has a winner.
 	conflictBackoff = 20 * time.Millisecond
@@ -227,7 +229,7 @@ func (k *Keeper) retryAfter(ctx context.Context, op string, err error) time.Dura
 	if ctx.Err() == nil {
 		k.cfg.Logger.WarnContext(ctx, "who has which shard is not known", slog.String("op", op), slog.Any("error", err))
 	}
-	return leaseCheckInterval
+	return errorBackoff
 }
 
 func (k *Keeper) readTable(ctx context.Context) error {

@@ -50,11 +50,12 @@ type ObservedLease struct {
 	unchangedSince, readAt, readEnd time.Time
 }
 
-// Observe adds a lease that was read between two times. After a gap in the observation the time
-// without a renewal counts from zero.
+// Observe adds a lease that was read between two times. The time without a renewal counts from
+// zero after a gap in the observation, and when an idle lease is woken.
 func (l Leases) Observe(node string, now ObservedLease, began, ended time.Time) {
 	now.unchangedSince, now.readAt, now.readEnd = ended, began, ended
-	if last := l[node]; last != nil && last.sameRenewal(&now) && began.Sub(last.readEnd) < Expiry(now.Lease)/2 {
+	last := l[node]
+	if last != nil && last.sameRenewal(&now) && !last.Lease.GetIdle() && began.Sub(last.readEnd) < Expiry(now.Lease)/2 {
 		now.unchangedSince = last.unchangedSince
 	}
 	l[node] = &now

@@ -117,7 +117,7 @@ func (p *simNode) keepLease() bool {
 	case p.idle && !rests:
 		p.idle, p.idleWritten, p.due = false, false, p.now
 	case !p.idle && rests && !p.renewed.IsZero() && p.now.Sub(p.renewed) >= renewEvery:
-		p.idle, p.renewed = true, time.Time{}
+		p.idle, p.renewed, p.seen = true, time.Time{}, Leases{}
 	}
 	if p.idleWritten || p.now.Sub(p.renewed) < renewEvery || !p.mayWrite() {
 		return false
@@ -192,9 +192,10 @@ func (p *simNode) doubts(o Owner) bool {
 	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || p.now.Before(other.cutTo))
 }
 
+// readLeases reads all leases, unless the node is idle: a node that examines leases is awake.
 func (p *simNode) readLeases() {
 	for _, stored := range p.leases {
-		if stored.Lease != nil {
+		if stored.Lease != nil && !p.idle {
 			p.seen.Observe(stored.GetNode(), ObservedLease{Lease: stored.Lease, Version: storage.Version(strconv.Itoa(stored.version))}, p.now, p.now)
 		}
 	}
