@@ -38,7 +38,7 @@ func StoreError(err error) *errcode.Error {
 		case errors.Is(err, storage.ErrOutside):
 			e.Code, e.Message = errcode.PathDenied, "a link on this path leads out of the folders that may be used: name the real path"
 		case errors.Is(err, storage.ErrNotFile):
-			e.Code, e.Message = errcode.PathInvalid, "what is at this path is no regular file, but a folder, a pipe or a device"
+			e.Code, e.Message = errcode.PathInvalid, "what is at this path is no regular file, but a folder, a symbolic link, a pipe or a device"
 		}
 	case storage.ErrExists:
 		e.Code = errcode.DestExists

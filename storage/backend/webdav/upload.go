@@ -252,9 +252,7 @@ func (c *Client) publish(ctx context.Context, u *upload.Upload) (*upload.Answer,
 	case r.Status != http.StatusCreated && r.Status != http.StatusNoContent && r.Status != http.StatusOK:
 		return nil, refused(r, "give the temporary file its final name")
 	}
-	answer := upload.FileAnswer(u)
-	answer.Shown.StatusCode = r.Status
-	return answer, nil
+	return upload.FileAnswer(u), nil
 }
 
 func (c *Client) move(ctx context.Context, u *upload.Upload, destination string) (*upload.Reply, *upload.Failure) {
