@@ -46,6 +46,9 @@ const (
 	kindShare   = "share"
 	kindTouch   = "touch"
 	kindLead    = "lead"
+	// kindCreateWithAccount is refused by earlier versions, which would drop the account and use
+	// their own server and credentials.
+	kindCreateWithAccount = "create-with-account"
 )
 
 // callPeer sends a request to a member and decodes its answer into res.
@@ -68,7 +71,7 @@ func callPeer(ctx context.Context, peers Peers, to Member, kind string, req, res
 // an unknown kind; other errors are part of the answer.
 func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
-	case kindCreate:
+	case kindCreate, kindCreateWithAccount:
 		return serve(ctx, body, s.serveCreate)
 	case kindCommand:
 		return serve(ctx, body, s.serveCommand)

@@ -235,9 +235,12 @@ func (s *System) remote(ctx context.Context, to Member, msg message.ForTransfer)
 	}
 	switch msg := msg.(type) {
 	case *message.Create:
-		call := &clusterpb.CreateCall{Replace: msg.Replace}
+		call, kind := &clusterpb.CreateCall{Replace: msg.Replace}, kindCreate
+		if msg.State.Spec.HasAccount() {
+			kind = kindCreateWithAccount
+		}
 		if call.Transfer, err = record.EncodeNew(&msg.State, s.cfg.Sealer); err == nil {
-			err = s.call(ctx, to, kindCreate, call, &res)
+			err = s.call(ctx, to, kind, call, &res)
 		}
 	case *message.Command:
 		var call *clusterpb.CommandCall

@@ -32,7 +32,7 @@ const (
 
 // Finding is one thing that Doctor looked at.
 type Finding struct {
-	// Area is what was looked at: "configuration", "addresses", "data dir", "state store",
+	// Area is what was looked at: "configuration", "addresses", "data dir", "state store", "remotes",
 	// "objects in …" or "files in …".
 	Area string `json:"area"`
 	// Check is the single check within it.
@@ -76,7 +76,7 @@ func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 		return d.report
 	}
 	d.machine(full)
-	d.stateStore(state)
+	d.stateStore(full, state)
 	d.fileRoots(full)
 	d.buckets(state, cfg.Buckets)
 	return d.report
@@ -193,7 +193,7 @@ func (d *doctor) addresses(cfg config.Config) {
 	}
 }
 
-func (d *doctor) stateStore(state config.StateStore) {
+func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 	const area = "state store"
 	records, err := state.OpenRecords()
 	if err != nil {
@@ -209,6 +209,7 @@ func (d *doctor) stateStore(state config.StateStore) {
 	if state.Dir != "" {
 		d.features(area, state.Dir)
 	}
+	d.remotes(cfg, state, records)
 }
 
 func (d *doctor) fileRoots(cfg config.Config) {

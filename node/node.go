@@ -180,8 +180,8 @@ func (n *Node) openCredentials() (err error) {
 	return nil
 }
 
-func (n *Node) openSource() error {
-	n.engine = &engine{}
+// openAccess sets the access rules. Self are the addresses at which the node listens.
+func (n *Node) openAccess(self []netip.AddrPort) error {
 	n.access = access.Rules{
 		Policy: egress.ForegroundPolicy(), Personal: n.role.foreground, Roots: n.cfg.FileRoots, Spool: n.state.Spool(),
 		HoldsRecords: n.state.HoldsObject,
@@ -195,7 +195,15 @@ func (n *Node) openSource() error {
 		if err != nil {
 			return err
 		}
-		n.access.Policy = egress.ServerPolicy(allow, n.self())
+		n.access.Policy = egress.ServerPolicy(allow, self)
+	}
+	return nil
+}
+
+func (n *Node) openSource() error {
+	n.engine = &engine{}
+	if err := n.openAccess(n.self()); err != nil {
+		return err
 	}
 	n.remotes = &remotes.Registry{
 		Check:     n.access.CheckRemote,

@@ -113,7 +113,8 @@ func SameCompletion(a, b *completion.Spec) bool {
 
 // SealTask encrypts the spec of a task, bound to the key of its record.
 func SealTask(t *task.Spec, key string, sealer Sealer) ([]byte, error) {
-	plain, err := proto.Marshal(encodeTaskSpec(t))
+	m := encodeTaskSpec(t)
+	plain, err := marshalTemplate(m, m.GetTemplate())
 	if err != nil {
 		return nil, fmt.Errorf("encode the task of %s: %w", key, err)
 	}
@@ -127,7 +128,7 @@ func OpenTask(sealed []byte, key string, sealer Sealer) (*task.Spec, error) {
 		return nil, fmt.Errorf("open the task of %s: do all nodes have the same secrets key? %w", key, err)
 	}
 	b := &recordpb.TaskSpec{}
-	if err := proto.Unmarshal(plain, b); err != nil {
+	if err := unmarshalTemplate(plain, b); err != nil {
 		return nil, errors.New("the task of " + key + " is not readable")
 	}
 	return decodeTaskSpec(b), nil

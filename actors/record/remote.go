@@ -1,8 +1,10 @@
 package record
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -178,4 +180,22 @@ func decodeAccount(m *recordpb.Account) remote.Account {
 // credentials instead.
 func hasAccount(m *recordpb.Spec) bool {
 	return m.GetSourceAccount() != nil || m.GetDestinationAccount() != nil
+}
+
+// accountMark precedes a sealed message that has a template with an account. No message begins with
+// this byte, so older versions refuse the message instead of ignoring the account.
+const accountMark = "\x00"
+
+// marshalTemplate encodes a message that contains templates, which may be nil.
+func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, error) {
+	var mark []byte
+	if slices.ContainsFunc(templates, hasAccount) {
+		mark = []byte(accountMark)
+	}
+	return proto.MarshalOptions{}.MarshalAppend(mark, m)
+}
+
+// unmarshalTemplate is the inverse of marshalTemplate.
+func unmarshalTemplate(plain []byte, m proto.Message) error {
+	return proto.Unmarshal(bytes.TrimPrefix(plain, []byte(accountMark)), m)
 }

@@ -121,7 +121,7 @@ func (w *Store) readWarm(ctx context.Context, name string) (warmSet, error) {
 	if err != nil {
 		return found, err
 	}
-	if err := proto.Unmarshal(plain, found.message); err != nil {
+	if err := unmarshalTemplate(plain, found.message); err != nil {
 		return found, fmt.Errorf("the record %q is not readable: %w", found.key, err)
 	}
 	found.state = decodeWarm(found.message)
@@ -131,7 +131,7 @@ func (w *Store) readWarm(ctx context.Context, name string) (warmSet, error) {
 
 func (w *Store) encodeWarm(s *warmSet) ([]byte, error) {
 	encodeWarm(s.message, &s.state)
-	plain, err := proto.Marshal(s.message)
+	plain, err := marshalTemplate(s.message, s.message.GetDownload(), s.message.GetTask().GetTemplate())
 	if err != nil {
 		return nil, fmt.Errorf("encode record %s: %w", s.key, err)
 	}

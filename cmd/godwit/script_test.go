@@ -42,12 +42,15 @@ func TestScript(t *testing.T) {
 	runScripts(t, "testdata/script", 12<<20, map[string]string{"AWS_ENDPOINT_URL": "http://127.0.0.1:1"})
 }
 
-// TestScriptS3 has a real store besides, whose buckets are folders of $BUCKETS.
+// TestScriptS3 has a real store besides, whose buckets are folders of $BUCKETS, and another at
+// $OTHER_ENDPOINT with those of $OTHER_BUCKETS.
 func TestScriptS3(t *testing.T) {
-	store := s3test.StartVersity(t)
+	store, other := s3test.StartVersity(t), s3test.StartVersity(t)
 	store.Bucket(t, "results")
+	other.Bucket(t, "results")
 	runScripts(t, "testdata/s3", 32<<20, map[string]string{
 		"AWS_ENDPOINT_URL_S3": store.Endpoint, "AWS_REGION": "us-east-1", "BUCKETS": store.Dir,
+		"OTHER_ENDPOINT": other.Endpoint, "OTHER_BUCKETS": other.Dir,
 		"AWS_ACCESS_KEY_ID": s3test.AccessKey, "AWS_SECRET_ACCESS_KEY": s3test.SecretKey,
 	})
 }

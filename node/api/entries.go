@@ -73,6 +73,10 @@ func (s *service) listEntries(ctx context.Context, req *pb.ListEntriesRequest, s
 	} else if req.GetUrl() != "" {
 		return errcode.Invalid(errcode.Field, "url", "give url or place, not both")
 	}
+	place, e := s.resolveRemote(ctx, place, false, "place.url")
+	if e != nil {
+		return e
+	}
 	at, e := translate.ToLocation(place, "place")
 	if e != nil {
 		return e

@@ -45,6 +45,9 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.
 	if e := s.resolveRemotes(ctx, req.Msg.GetWarmSet().GetDownload(), "warmSet.download."); e != nil {
 		return nil, e
 	}
+	if e := s.resolveTemplate(ctx, req.Msg.GetWarmSet().GetCompletionGroup().GetSubmit().GetTransfer()); e != nil {
+		return nil, e
+	}
 	spec, e := s.names.ToWarmSpec(req.Msg.GetWarmSet())
 	if e != nil {
 		return nil, e

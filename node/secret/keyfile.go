@@ -66,7 +66,7 @@ func ReadKey(path string) ([]byte, error) {
 // form, which may be broken into lines. Thirty-two bytes are always taken as they
 // are: no text form of a key is that short.
 func parseKey(content []byte) ([]byte, error) {
-	if len(content) == keySize {
+	if len(content) == KeySize {
 		return content, nil
 	}
 	lines, err := textfile.Lines(content)
@@ -77,17 +77,17 @@ func parseKey(content []byte) ([]byte, error) {
 		base64.URLEncoding.DecodeString, base64.RawURLEncoding.DecodeString,
 	}
 	for _, decode := range decoders {
-		if key, bad := decode(text); err == nil && bad == nil && len(key) == keySize {
+		if key, bad := decode(text); err == nil && bad == nil && len(key) == KeySize {
 			return key, nil
 		}
 	}
-	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", keySize)
+	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", KeySize)
 }
 
 // makeKey writes a new key that survives a power loss: secrets sealed with a
 // lost key are lost. The file appears whole or not at all.
 func makeKey(path string) error {
-	key := make([]byte, keySize)
+	key := make([]byte, KeySize)
 	_, _ = rand.Read(key)
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+KeyFile+"-*")
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// keySize is the length of the secrets key in bytes (AES-256).
-const keySize = 32
+// KeySize is the length of the secrets key in bytes (AES-256).
+const KeySize = 32
 
 // Sizes within a sealed secret, in bytes.
 const (
@@ -43,8 +43,8 @@ type Sealer struct {
 
 // NewSealer returns a Sealer with a key of 32 bytes.
 func NewSealer(key []byte) (*Sealer, error) {
-	if len(key) != keySize {
-		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", keySize, len(key))
+	if len(key) != KeySize {
+		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", KeySize, len(key))
 	}
 	// The key itself only feeds the derivation: one purpose, one key.
 	var failures []error
@@ -53,8 +53,8 @@ func NewSealer(key []byte) (*Sealer, error) {
 		failures = append(failures, err)
 		return derived
 	}
-	sealing, id := derive("godwit record secrets", keySize), derive("godwit key id", keyIDSize)
-	s := &Sealer{PageTokenKey: derive("godwit page tokens", keySize), ResultKey: derive("godwit results", keySize)}
+	sealing, id := derive("godwit record secrets", KeySize), derive("godwit key id", keyIDSize)
+	s := &Sealer{PageTokenKey: derive("godwit page tokens", KeySize), ResultKey: derive("godwit results", KeySize)}
 	if err := errors.Join(failures...); err != nil {
 		return nil, fmt.Errorf("derive keys: %w", err)
 	}

@@ -19,7 +19,7 @@ import (
 
 func testSealer(t testing.TB, fill byte) *Sealer {
 	t.Helper()
-	s, err := NewSealer(bytes.Repeat([]byte{fill}, keySize))
+	s, err := NewSealer(bytes.Repeat([]byte{fill}, KeySize))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func FuzzSealerOpen(f *testing.F) {
 }
 
 func TestParseKey(t *testing.T) {
-	key := bytes.Repeat([]byte{0xfb, 7}, keySize/2)
+	key := bytes.Repeat([]byte{0xfb, 7}, KeySize/2)
 	good := map[string][]byte{
 		"raw":        key,
 		"hex":        []byte(hex.EncodeToString(key) + "\n"),
@@ -157,7 +157,7 @@ func TestKeyIsMadeOnce(t *testing.T) {
 	}
 	wg.Wait()
 	for _, key := range keys {
-		if len(key) != keySize || !bytes.Equal(key, keys[0]) {
+		if len(key) != KeySize || !bytes.Equal(key, keys[0]) {
 			t.Fatal("processes that started together have different keys")
 		}
 	}
@@ -173,7 +173,7 @@ func TestKeyIsMadeOnce(t *testing.T) {
 
 func TestKeyThatOthersCanReadIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(path, make([]byte, keySize), 0o600); err != nil {
+	if err := os.WriteFile(path, make([]byte, KeySize), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, mode := range []os.FileMode{0o640, 0o604, 0o620} {

@@ -16,14 +16,14 @@ import (
 
 // ToLocation returns the location of a file or folder that a request names in a field.
 func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error) {
-	if m.GetRemote() != "" || m.GetS3() != nil {
-		return backend.Location{}, unsupported(field, "remotes and S3 settings are not supported here")
-	}
 	place, e := locator.Parse(m.GetUrl(), field+".url")
 	if e != nil {
 		return backend.Location{}, e
 	}
 	at := backend.Location{URL: place.String()}
+	if at.Account, e = ToAccount(m).Normalize(at.URL, field); e != nil {
+		return at, e
+	}
 	if at.Headers, at.Network, e = toConnection(m, field+"."); e != nil {
 		return at, e
 	}

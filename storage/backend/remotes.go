@@ -143,8 +143,11 @@ func (b atRemote) List(ctx context.Context, dir Location, opts ListOptions) iter
 				return unable("list folders", dir.URL)
 			}
 			for info, err := range lister.List(ctx, b.location(r, dir), opts) {
-				if err != nil || !yield(info, nil) {
+				if err != nil && info.Path == "" {
 					return err
+				}
+				if !yield(info, err) {
+					return nil
 				}
 				opts.After = info.Path
 			}

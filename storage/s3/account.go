@@ -62,6 +62,12 @@ func (s *Objects) As(a Account) (*Objects, error) {
 
 // useProfile replaces server and credentials by those of a profile in the AWS files.
 func (c *Config) useProfile(name string) error {
+	if c.profiles == nil { // the AWS files are those of a command that is not running
+		c.Keys, c.find = Keys{}, func(context.Context, aws.Server) (aws.Credentials, error) {
+			return aws.Credentials{}, &aws.CredentialsError{Message: "no running command has the profile of this transfer; run its command again", Temporary: true}
+		}
+		return nil
+	}
 	p, found := c.profiles[name]
 	if !found {
 		return fmt.Errorf("there is no profile %q in the AWS files", name)

@@ -2,7 +2,6 @@ package remote
 
 import (
 	"encoding/base64"
-	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -40,8 +39,8 @@ func (Secret) String() string { return "[secret]" }
 // GoString hides the secret from %#v.
 func (s Secret) GoString() string { return s.String() }
 
-// LogValue hides the secret from slog.
-func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
+// MarshalText hides the secret from slog and from JSON.
+func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // The kinds of secrets.
 const (
@@ -210,9 +209,6 @@ func hasDotSegment(path string) bool {
 
 // Contains reports whether a canonical URL names the root or something below it.
 func (r *Remote) Contains(url string) bool {
-	if url+"/" == r.Root {
-		return true
-	}
 	path, below := strings.CutPrefix(url, r.Root)
 	absolute := IsHome(r.Root) && strings.HasPrefix(locator.DecodeEscapes(path), "/")
 	return below && !absolute && !hasDotSegment(path)

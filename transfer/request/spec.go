@@ -143,6 +143,9 @@ type Spec struct {
 	Traceparent string
 }
 
+// HasAccount reports whether an end has a remote or its own S3 settings.
+func (s *Spec) HasAccount() bool { return !s.SourceAccount.IsZero() || !s.DestinationAccount.IsZero() }
+
 // HasChecksum reports whether a digest is declared, so that wrong content is found in the end.
 func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }
 

@@ -267,7 +267,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	to.Url = destination
 	t, err := spec.build(from, to)
 	if err != nil {
-		return nil, err
+		return nil, g.spec.places.Advise(err, e.URL)
 	}
 	if e.Size > 0 {
 		t.ExpectedSize = &e.Size

@@ -13,7 +13,9 @@ import (
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )
@@ -22,6 +24,7 @@ import (
 type lsCommand struct {
 	target  session.Target
 	network networkFlags
+	places  remotes.Places
 	headers []string
 	request pb.ListEntriesRequest
 }
@@ -32,8 +35,9 @@ func NewLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ls PLACE",
 		Short: "List the files in a folder, in a bucket or on a server",
-		Long: `List PLACE: a path, or a URL that get accepts. A web server must have index pages.
-If PLACE is a file, ls lists that file. To list transfers, use 'godwit transfer ls'.
+		Long: `List PLACE: a path, REMOTE:PATH, or a URL that get accepts. A web server must have
+index pages. If PLACE is a file, ls lists that file. To list transfers, use
+'godwit transfer ls'.
 
 Each line has the size in bytes, the modification time in UTC and the path, in the
 byte order of the paths. Folders end in a slash. Symbolic links are listed and not
@@ -59,23 +63,26 @@ if some folders could not be read.`,
 	fs.BoolVar(&l.request.SortFirst, "sort-first", false, "read the whole listing before the first line, for S3 servers that do not sort")
 	fs.StringArrayVarP(&l.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
 	l.network.add(cmd)
+	l.places.AddFlags(cmd)
 	l.target.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd
 }
 
 func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
-	url, err := placeURL(arg)
+	defer l.places.Connect(ctx, a, &l.target)()
+	place, err := l.locate(arg)
 	if err != nil {
 		return err
 	}
+	url := place.GetUrl()
 	if !utf8.ValidString(url + l.request.GetAfter()) {
 		return failure.Usagef("PLACE and --after must be valid UTF-8")
 	}
 	if err := l.network.load(a, &l.target); err != nil {
 		return err
 	}
-	t := &pb.Transfer{Source: &pb.Endpoint{Url: url}}
+	t := &pb.Transfer{Source: place}
 	if t.Headers, err = option.Headers(l.headers); err != nil {
 		return err
 	}
@@ -87,6 +94,25 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 	return l.target.With(ctx, a, func(s *session.Session) error {
 		return a.PrintEntries(s.Entries(ctx, &l.request))
 	})
+}
+
+// locate returns the endpoint for PLACE.
+func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
+	place, err := l.places.Locate(arg)
+	switch {
+	case err != nil:
+		return nil, err
+	case place.GetUrl() == locator.ObjectURL(""):
+		return nil, failure.Usagef("buckets cannot be listed; name one: godwit ls %sBUCKET", terminal.Printable(arg))
+	case place.GetRemote() == "":
+		if place.Url, err = placeURL(arg); err != nil {
+			return nil, err
+		}
+	}
+	if !remotes.TakesFlags(place) && l.places.NamesServer() {
+		return nil, failure.Usagef("--source-endpoint-url and --source-profile need an s3:// URL; a remote has its own settings")
+	}
+	return place, l.places.ApplyFlags(place, nil)
 }
 
 // placeURL returns the URL for a path, or for an address as get accepts it.

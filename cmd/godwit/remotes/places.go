@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
@@ -25,6 +26,8 @@ type Places struct {
 	endpoint, profile, payer string
 	unsigned                 bool
 
+	flags *pflag.FlagSet
+
 	get func(name string) (*pb.Remote, error)
 	// known has the result of each lookup, nil for a name that no remote has.
 	known map[string]*pb.Remote
@@ -35,10 +38,17 @@ type Places struct {
 // AddFlags adds the flags for S3 without a remote.
 func (p *Places) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
+	p.flags = fs
 	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the S3 server that is read from (default: that of the AWS settings)")
 	fs.StringVar(&p.profile, "source-profile", "", "`profile` in the AWS files with the credentials and the server for reading from S3")
 	fs.BoolVar(&p.unsigned, "no-sign-request", false, "send no credentials to the source in S3, or else to the destination")
 	option.AddWord(cmd, &p.payer, "request-payer", "", "accept the charges of a Requester Pays bucket", "requester")
+}
+
+// NamesServer reports whether the command line, not a variable, selects an S3 server for the source.
+func (p *Places) NamesServer() (found bool) {
+	p.flags.Visit(func(f *pflag.Flag) { found = found || f.Name == "source-endpoint-url" || f.Name == "source-profile" })
+	return found
 }
 
 // Connect lets p look remotes up. The session is opened only if a place may name a remote. The caller
@@ -94,6 +104,14 @@ func (p *Places) Locate(place string) (*pb.Endpoint, error) {
 func (p *Places) Names(place string) bool {
 	m, err := p.Locate(place)
 	return err != nil || m.GetRemote() != ""
+}
+
+// Advise adds advice to the error about a place that looks like NAME:PATH, but names no remote.
+func (p *Places) Advise(err error, place string) error {
+	if name, _, ok := remote.Cut(place); ok && err != nil && !p.Names(place) {
+		return cli.WithAdvice(err, "There is no remote named "+name+"; see 'godwit remote ls'. Write a URL with its scheme.")
+	}
+	return err
 }
 
 // Short returns a place that Locate turns into the endpoint again.
