@@ -93,6 +93,10 @@ func TestSameURLAtTwoServers(t *testing.T) {
 	if got := string(two.Objects()["data/ml/a"]); got != "content" {
 		t.Errorf("the second server has %q", got)
 	}
+	p.copies(between("inside", "two:a", "two:c"))
+	if two.Calls("CopyObject") != 1 {
+		t.Errorf("the second server has made %d copies, want only that within the remote", two.Calls("CopyObject"))
+	}
 	one.wantKeys(t, "one")
 	two.wantKeys(t, "two")
 	if got := p.get("across").GetSource(); got.GetUrl() != "s3://data/ml/a" || got.GetRemote() != "one" {
@@ -360,6 +364,9 @@ func TestRemotesSurviveExportAndANewSecretsKey(t *testing.T) {
 	p.cfg.StateStore = "dir://" + dir
 	p.begin()
 	p.copies(between("imported", p.local("a", "content"), "lake:a"))
+	if err := p.c.Delete(p.ctx, "imported"); err != nil {
+		t.Fatal(err)
+	}
 
 	p.stop()
 	if err := os.Remove(filepath.Join(p.cfg.DataDir, secret.KeyFile)); err != nil {
@@ -383,7 +390,7 @@ func TestTaskAndWarmSetWriteToARemote(t *testing.T) {
 	p := newParity(t)
 	server := newKeyedStore(t, nil)
 	p.remote(s3Remote("lake", server))
-	files := newShelf(t, map[string]string{"/a": "content"})
+	files := newShelf(t, map[string]string{"a": "content"})
 	must(p.c.CreateWarmSet(p.ctx, &pb.WarmSet{
 		Name: "w", Manifest: []byte(files.URL + "/a\n"), Download: &pb.Transfer{Destination: &pb.Endpoint{Url: "lake:warm/"}},
 		CompletionGroup: &pb.CompletionGroup{Submit: &pb.SubmitTemplate{Transfer: between("", files.URL+"/a", "lake:again/{name}")}},

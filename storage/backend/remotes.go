@@ -36,7 +36,11 @@ func (r *Resolver) throughRemote(driver Driver, at Location) (Backend, error) {
 	b := atRemote{r, driver, at}
 	switch w := plain.(type) {
 	case PartWriter:
-		return storeAtRemote{b, w.Parts().Limits()}, err
+		store := storeAtRemote{b, w.Parts().Limits()}
+		if _, copies := plain.(Copier); copies {
+			return copierAtRemote{store}, err
+		}
+		return store, err
 	case StreamWriter:
 		return streamAtRemote{b}, err
 	}

@@ -18,6 +18,37 @@ type storeAtRemote struct {
 // Parts implements [PartWriter].
 func (b storeAtRemote) Parts() storage.ObjectStore { return remoteParts{b.atRemote, b.limits} }
 
+// copierAtRemote is atRemote for a [Copier].
+type copierAtRemote struct{ storeAtRemote }
+
+// copier returns the backend for a copy within the remote.
+func (b copierAtRemote) copier(ctx context.Context, from, to string) (Copier, error) {
+	if _, err := b.named(ctx, from, false); err != nil {
+		return nil, err
+	}
+	found, err := b.named(ctx, to, true)
+	copier, _ := found.(Copier)
+	return copier, err
+}
+
+// CopyFile implements [Copier].
+func (b copierAtRemote) CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+	copier, err := b.copier(ctx, from.Name, name)
+	if err != nil {
+		return storage.ObjectInfo{}, err
+	}
+	return copier.CopyFile(ctx, from, name, opts)
+}
+
+// CopyPart implements [Copier].
+func (b copierAtRemote) CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (string, error) {
+	copier, err := b.copier(ctx, from.Name, up.Name)
+	if err != nil {
+		return "", err
+	}
+	return copier.CopyPart(ctx, from, up, part)
+}
+
 // remoteParts passes the calls that a remote allows to the remote's store.
 type remoteParts struct {
 	remote atRemote
@@ -26,13 +57,22 @@ type remoteParts struct {
 
 // store returns the store for a call about the file or object with a name.
 func (p remoteParts) store(ctx context.Context, name string, write bool) (storage.ObjectStore, error) {
+	found, err := p.remote.named(ctx, name, write)
+	if err != nil {
+		return nil, err
+	}
+	return found.(PartWriter).Parts(), nil
+}
+
+// named is open for the name of a file or object within its store. Errors are those of a store.
+func (b atRemote) named(ctx context.Context, name string, write bool) (Backend, error) {
 	url := locator.ObjectURL(name)
-	if locator.SchemeOf(p.remote.at.URL).IsLocal() {
+	if locator.SchemeOf(b.at.URL).IsLocal() {
 		url = locator.FileURL(name)
 	}
-	found, _, e := p.remote.open(ctx, url, write)
+	found, _, e := b.open(ctx, url, write)
 	if e == nil {
-		return found.(PartWriter).Parts(), nil
+		return found, nil
 	}
 	kind := storage.ErrDenied
 	if e.Code.Class() == errcode.Transient {
