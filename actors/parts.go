@@ -50,7 +50,7 @@ func (s *System) registryConfig() *registry.Config {
 
 func (s *System) listsConfig() lists.Config {
 	return lists.Config{
-		Node: s.cfg.Node, Alone: s.cfg.Peers == nil, Records: s.records, Stores: s.cfg.stores(), Timeout: s.cfg.RouteTimeout,
+		Node: s.cfg.Node, Alone: s.cfg.Peers == nil, Records: s.records, Summarized: s.cfg.RemoteRecords, Stores: s.cfg.stores(), Timeout: s.cfg.RouteTimeout,
 		Others: func() ([]Member, bool) {
 			r := s.routes.Load()
 			if r == nil {

@@ -3,6 +3,7 @@ package actors_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/catalog"
 	"godwit/actors/record"
 	"godwit/actors/sets/requests"
 	"godwit/storage"
@@ -240,6 +242,36 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		}
 		if got := c.getTask(ids[0]); got.Phase != task.PhaseSucceeded {
 			c.Errorf("the task is %s", got.Phase)
+		}
+	})
+}
+
+// TestListOfLostNodeUsesSummaries pages through transfers for which no node responds.
+func TestListOfLostNodeUsesSummaries(t *testing.T) {
+	inCluster(t, 1, 0, func(c *testCluster) {
+		counts, ids := countRequests(c.bubble), idsOnPage(2*endedCount)
+		c.config = remoteRecords
+		c.start("n1")
+		c.completeAll(c.any(0), ids)
+		c.start("n2")
+		settle(10 * time.Second)
+		c.cut.set(func(string, string) bool { return true })
+		counts.reads.Store(0)
+		page, err := c.any(0).List(c.Context(), actors.Query{Destination: dest(ids[0]), Limit: 5})
+		if err != nil || len(page.Transfers) != 1 || counts.reads.Load() > maxUnsummarized {
+			c.Fatalf("%d transfers after %d reads, %v", len(page.Transfers), counts.reads.Load(), err)
+		}
+		var got []string
+		for next := new(catalog.Place); next != nil; next = page.Next {
+			if page, err = c.any(0).List(c.Context(), actors.Query{Order: catalog.ByID, After: *next, Limit: 40}); err != nil {
+				c.Fatal(err)
+			}
+			for _, snap := range page.Transfers {
+				got = append(got, snap.State.Spec.ID)
+			}
+		}
+		if slices.Sort(ids); !slices.Equal(got, ids) {
+			c.Errorf("listed %v, want %v", got, ids)
 		}
 	})
 }

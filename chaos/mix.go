@@ -203,9 +203,9 @@ func (m *mix) strikes(ctx context.Context) error {
 			m.opts.Logf("a quiet phase, %d faults so far", m.total())
 			pause, calm = quietFor, time.Since(m.began)+quietEvery
 		}
-		if err := nodes.Idle(ctx, pause); err != nil {
+		if nodes.Idle(lasting, pause) != nil {
 			going.Wait()
-			return err
+			return errors.Join(context.Cause(ctx), m.fault())
 		}
 		if len(turn) == 0 {
 			turn = table

@@ -29,7 +29,9 @@ type Config struct {
 	Node    string
 	Alone   bool
 	Records *record.Store
-	Stores  places.Stores
+	// Summarized: the store has summaries of ended records.
+	Summarized bool
+	Stores     places.Stores
 	// Timeout is how long a list waits for transfers that move between nodes.
 	Timeout time.Duration
 	// Others returns the other members of the cluster; known is false until they are known.

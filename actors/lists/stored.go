@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"godwit/actors/catalog"
 	"godwit/actors/listing"
 	"godwit/actors/record"
 	"godwit/panics"
@@ -24,70 +25,97 @@ const storedReads = 32
 // listStored returns, in order, the first transfers of some shards that match a query: one more
 // than its limit if there are more.
 func (l *Lists) listStored(ctx context.Context, shards []int, q listing.Query) ([]*record.Snapshot, *errcode.Error) {
-	ids, err := l.storedIDs(ctx, shards)
+	ids, ended, err := l.storedIDs(ctx, shards, &q)
 	if err != nil {
 		return nil, err
 	}
 	var out []*record.Snapshot
+	for some := range slices.Chunk(ended, q.Limit+1) {
+		if out, err = l.addStored(ctx, out, some, &q); err != nil {
+			return nil, err
+		}
+		if len(out) > q.Limit {
+			break // the others come later in the order
+		}
+	}
 	for some := range slices.Chunk(ids, record.ListPage) {
-		found := make([]*record.Snapshot, len(some))
-		group, ctx := errgroup.WithContext(ctx)
-		group.SetLimit(storedReads)
-		for i, id := range some {
-			group.Go(panics.Func(ctx, func() error {
-				snap, err := l.readStored(ctx, id)
-				if err != nil {
-					if err.Code == errcode.NotFound { // it was deleted meanwhile
-						return nil
-					}
-					return err
-				}
-				if e := listing.EntryOf(&snap.State); e.Follows(&q) && e.Matches(&q) && l.matchesSpec(ctx, &q, &snap.State.Spec) {
-					found[i] = snap
-				}
-				return nil
-			}))
+		if out, err = l.addStored(ctx, out, some, &q); err != nil {
+			return nil, err
 		}
-		if err := group.Wait(); err != nil {
-			return nil, record.AsError(err)
-		}
-		for _, snap := range found {
-			if snap != nil {
-				out = append(out, snap)
-			}
-		}
-		listing.Sort(out, &q)
-		out = out[:min(len(out), q.Limit+1)]
 	}
 	return out, nil
 }
 
-// storedIDs returns the ids of the transfers of some shards.
-func (l *Lists) storedIDs(ctx context.Context, shards []int) (ids []string, _ *errcode.Error) {
+// addStored reads records, adds those that match a query to a page, and returns the first of them:
+// one more than the limit if there are more.
+func (l *Lists) addStored(ctx context.Context, page []*record.Snapshot, ids []string, q *listing.Query) ([]*record.Snapshot, *errcode.Error) {
+	found := make([]*record.Snapshot, len(ids))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(storedReads)
+	for i, id := range ids {
+		group.Go(panics.Func(ctx, func() error {
+			snap, err := l.readStored(ctx, id)
+			if err != nil {
+				if err.Code == errcode.NotFound { // it was deleted meanwhile
+					return nil
+				}
+				return err
+			}
+			if e := listing.EntryOf(&snap.State); e.Follows(q) && e.Matches(q) && l.matchesSpec(ctx, q, &snap.State.Spec) {
+				found[i] = snap
+			}
+			return nil
+		}))
+	}
+	if err := group.Wait(); err != nil {
+		return nil, record.AsError(err)
+	}
+	page = append(page, slices.DeleteFunc(found, func(snap *record.Snapshot) bool { return snap == nil })...)
+	listing.Sort(page, q)
+	return page[:min(len(page), q.Limit+1)], nil
+}
+
+// storedIDs returns the transfers of some shards: ended are those whose summaries match a query, in
+// its order, and ids those without a verified summary.
+func (l *Lists) storedIDs(ctx context.Context, shards []int, q *listing.Query) (ids, ended []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
-	listings := make(chan map[int][]storage.Listed)
+	var summaries *listing.Summaries
+	if l.cfg.Summarized {
+		summaries = listing.NewSummaries(l.cfg.Records)
+	}
+	contentsOf, listings := summaries.Read(ctx, shards), make(chan map[int][]storage.Listed)
 	listed := panics.Start(ctx, func() error {
 		defer close(listings)
 		l.cfg.Records.EachShard(ctx, shards, func(found map[int][]storage.Listed) { listings <- found })
 		return nil
 	})
+	var places []listing.Cursor
 	for found := range listings {
-		for _, listed := range found {
-			for _, l := range listed {
-				if at := record.AddressOf(l.Key); at.Kind == record.KindTransfer {
-					ids = append(ids, at.ID)
+		for n, keys := range found {
+			contents := contentsOf(n, keys)
+			transfers, _ := record.SplitKeys(contents.Keys)
+			ids = append(ids, transfers...)
+			for _, s := range contents.Ended {
+				if s.Unverified {
+					ids = append(ids, s.At.ID)
+				} else if e := s.Entry; e != nil && e.Follows(q) && e.Matches(q) {
+					places = append(places, catalog.PlaceOf(e, q.Order))
 				}
 			}
 		}
 	}
 	if err := <-listed; err != nil {
-		return nil, record.AsError(err)
+		return nil, nil, record.AsError(err)
 	}
 	if ctx.Err() != nil {
-		return nil, record.StoreError(context.Cause(ctx))
+		return nil, nil, record.StoreError(context.Cause(ctx))
 	}
-	return ids, nil
+	slices.SortFunc(places, q.Compare)
+	for _, p := range places {
+		ended = append(ended, p.ID)
+	}
+	return ids, ended, nil
 }
 
 // readStored returns a transfer as recorded. One with an invalid record is shown as failed.

@@ -8,6 +8,7 @@ import (
 
 	"godwit/actors/listing"
 	"godwit/actors/record"
+	"godwit/actors/retry"
 	"godwit/actors/sets"
 	"godwit/storage"
 	"godwit/transfer/errcode"
@@ -15,6 +16,9 @@ import (
 
 // A shard knows most ended records only by their summaries (see [listing.Summaries]). A request
 // for one reads its record, as it does for any record without an actor.
+
+// verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
+const verifyDelay = 2 * time.Second
 
 // recordsVerified has the records of summaries that were unverified.
 type recordsVerified struct{ records []listed }
@@ -60,6 +64,7 @@ func (s *shard) addEndedEntity(ctx actor.Context, summary *listing.Summary) {
 // readUnverified reads records one after another, in only a few shards at a time.
 func (s *shard) readUnverified(ctx context.Context, ids []string) *recordsVerified {
 	out := &recordsVerified{}
+	_ = retry.Sleep(ctx, verifyDelay) // the select handles the end of ctx
 	select {
 	case s.cfg.Verifying <- struct{}{}:
 		defer func() { <-s.cfg.Verifying }()
