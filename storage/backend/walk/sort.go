@@ -17,7 +17,7 @@ import (
 const (
 	// sortMemory is how many bytes of entries one listing keeps in memory. Each open folder may
 	// keep minSortMemory in any case.
-	sortMemory    = 8 << 20
+	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
 	// itemOverhead is the memory of an item without its strings.
 	itemOverhead = 320
