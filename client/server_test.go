@@ -21,8 +21,8 @@ func TestAnswersHaveTheExpectedTypes(t *testing.T) {
 	c := reflect.ValueOf(connectTo(t, empty.URL))
 	called := 0
 	for m, method := range c.Methods() {
-		// These return only after certain responses.
-		if strings.HasPrefix(m.Name, "Wait") || strings.HasPrefix(m.Name, "Watch") || m.Name == "Content" {
+		// These return only after certain responses, or read streams.
+		if strings.HasPrefix(m.Name, "Wait") || strings.HasPrefix(m.Name, "Watch") || m.Name == "Content" || m.Name == "Entries" {
 			continue
 		}
 		arguments, ok := zeroArguments(t.Context(), method.Type())
