@@ -3,6 +3,7 @@ package ftp
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -55,11 +56,13 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 		return upload.FileAnswer(d), nil
 	}
 	f = t.failed(ctx, err)
-	if d.Outgoing.InPlace && w.started && f.Err.Code == errcode.SourceChanged {
+	f.Unknown = d.Outgoing.InPlace && w.started
+	switch {
+	case !f.Unknown, f.Err.Code == errcode.UploadIncomplete:
+	case f.Err.Code == errcode.SourceChanged:
 		// The upload ends here, and the file is its own. The first error is the one to report.
 		_ = t.with(ctx, func(a *attempt) error { return a.do(a.ftp.Delete(t.path)) })
-	}
-	if f.Unknown = d.Outgoing.InPlace && w.started; f.Unknown && f.Err.Code != errcode.UploadIncomplete {
+	default:
 		f.Err.Message += "; the server may have a part of the file under its name"
 	}
 	return nil, f
@@ -222,9 +225,29 @@ func (f *feed) WriteTo(data io.Writer) (total int64, err error) {
 		total += n
 		f.sent.Add(n)
 	}
-	f.complete = true
 	a.allow(cmp.Or(f.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
-	return total, nil
+	if secured, ok := a.data.(*tls.Conn); ok {
+		err = shutDown(secured)
+	}
+	f.complete = err == nil
+	return total, err
+}
+
+// shutDown ends the content of a TLS connection, and reads what the server has sent on it. Closing a
+// connection with unread session tickets would reset it, and the last bytes would be lost.
+func shutDown(data *tls.Conn) error {
+	if err := data.Handshake(); err != nil { // an empty file has had none
+		return err
+	}
+	if err := data.CloseWrite(); err != nil {
+		return err
+	}
+	if wire, ok := data.NetConn().(interface{ CloseWrite() error }); ok {
+		_ = wire.CloseWrite() // the server may have closed the connection already
+	}
+	_ = data.SetReadDeadline(time.Now().Add(closeTimeout))
+	_, _ = io.Copy(io.Discard, data) // the reply on the control connection decides
+	return nil
 }
 
 // abort drops both connections, the control connection first: a data connection that ends by itself
