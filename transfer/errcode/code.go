@@ -153,6 +153,8 @@ const (
 	ListUnsorted Code = "list.unsorted"
 	NotFolder    Code = "list.not_folder"
 
+	NameCollision Code = "name.collision"
+
 	StoreDenied      Code = "store.denied"
 	StoreFull        Code = "store.full"
 	StoreUnavailable Code = "store.unavailable"

@@ -1,0 +1,204 @@
+package tree
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Kind is the type of a listed file.
+type Kind uint8
+
+// The kinds.
+const (
+	Regular Kind = iota
+	Link
+	// Special is a device, a pipe or a socket.
+	Special
+)
+
+// Version identifies the content of a file as far as its server allows.
+type Version struct {
+	Kind Kind
+	// Size is in bytes; negative if unknown.
+	Size int64
+	// ModTime is zero if unknown. Precision is its granularity.
+	ModTime   time.Time
+	Precision time.Duration
+	// Changed is the status change time of a local file; zero elsewhere.
+	Changed time.Time
+	// ETag is "" if the server reports none. Of a link it is the target.
+	ETag string
+}
+
+// conclusive reports whether a change of the content changes the version.
+func (v *Version) conclusive() bool {
+	return v.Kind != Regular || v.Size >= 0 && (v.ETag != "" || !v.ModTime.IsZero() && v.Precision <= time.Second)
+}
+
+// Same reports whether two observations of one file prove that the file has not changed.
+func (v *Version) Same(o *Version) bool {
+	switch {
+	case v.Kind != o.Kind || !v.conclusive() || !o.conclusive():
+		return false
+	case v.Kind == Link:
+		return v.ETag == o.ETag
+	case v.Size != o.Size:
+		return false
+	case v.ETag != "" && o.ETag != "":
+		return v.ETag == o.ETag
+	}
+	return v.sameTime(o) && (v.Changed.IsZero() || o.Changed.IsZero() || v.Changed.Equal(o.Changed))
+}
+
+// sameTime compares modification times at the coarser of both precisions.
+func (v *Version) sameTime(o *Version) bool {
+	precision := max(v.Precision, o.Precision)
+	return !v.ModTime.IsZero() && precision <= time.Second && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
+}
+
+// Synced records that the destination of a path had the content of its source. Only a file with
+// this record counts as written or adopted by the sync.
+type Synced struct {
+	Source, Destination Version
+	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
+	CRC64    uint64
+	HasCRC64 bool
+	// Recent: the source may have changed again without getting a new version.
+	Recent bool
+}
+
+// Action is what a batch has to do for a path.
+type Action uint8
+
+// The actions.
+const (
+	NoAction Action = iota
+	// Copy writes the destination. If Entry.Destination is nil, Copy replaces nothing.
+	Copy
+	// Stat replaces the listed versions, which are too coarse, and decides again with
+	// [Rules.DecideExactly].
+	Stat
+	// Verify compares the content of both files, or the source with Synced.CRC64 if the destination
+	// is unchanged. A difference leads to [Rules.Differs].
+	Verify
+	// Delete removes the destination, but only in the last phase of a run; see [Deletions].
+	Delete
+)
+
+// Outcome is what a run did for a path.
+type Outcome uint8
+
+// The outcomes.
+const (
+	// Ignored paths are not part of the run: a filter leaves them out, or only the destination
+	// has them.
+	Ignored Outcome = iota
+	New
+	Changed
+	// Repaired: the destination had changed or was missing, and the source had not changed.
+	Repaired
+	// Adopted: the destination had the content already, from another program.
+	Adopted
+	Unchanged
+	Deleted
+	Skipped
+	// Vanished: the source was listed and then missing.
+	Vanished
+	Failed
+	outcomes
+)
+
+var outcomeNames = [outcomes]string{"ignored", "new", "changed", "repaired", "adopted", "unchanged", "deleted", "skipped", "vanished", "failed"}
+
+func (o Outcome) String() string { return outcomeNames[o] }
+
+// Entry is the state of one path.
+type Entry struct {
+	// Path is relative to the source and to the destination, with slashes.
+	Path string
+	// Synced is nil unless the sync has written or adopted the destination.
+	Synced *Synced
+
+	// Action is pending. Source and Destination are its listed versions; nil for a missing file.
+	Action              Action
+	Source, Destination *Version
+
+	// Outcome is the result of run number Run. With a pending Action, Outcome is the result that
+	// success will have. Run is 0 for an outcome that repeats in every run.
+	Outcome Outcome
+	Run     int64
+	// Err is the cause of the outcome Failed.
+	Err *errcode.Error
+}
+
+// OutcomeIn returns the outcome of the entry in a run whose pages include it. Entries of unchanged
+// files keep the outcome of an earlier run, so that their pages need not be written again.
+func (e *Entry) OutcomeIn(run int64) Outcome {
+	if e.Run != 0 && e.Run != run {
+		return Unchanged
+	}
+	return e.Outcome
+}
+
+// Size returns the number of bytes that the entry counts for.
+func (e *Entry) Size() int64 {
+	switch {
+	case e.Source != nil:
+		return max(e.Source.Size, 0)
+	case e.Destination != nil:
+		return max(e.Destination.Size, 0)
+	case e.Synced != nil:
+		return max(e.Synced.Source.Size, 0)
+	}
+	return 0
+}
+
+// Succeed ends the pending action. Synced is nil for the outcome Deleted.
+func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
+	if synced != nil {
+		e.Source, e.Destination = nil, nil
+	}
+	e.Action, e.Outcome, e.Synced = NoAction, outcome, synced
+}
+
+// Vanish ends the pending action for a source that no longer exists.
+func (e *Entry) Vanish() { e.Action, e.Outcome = NoAction, Vanished }
+
+// Fail ends the pending action. The entry keeps Synced, so that the next run finds the same
+// difference.
+func (e *Entry) Fail(err *errcode.Error) { e.Action, e.Outcome, e.Err = NoAction, Failed, err }
+
+// Amount is a number of files and their size.
+type Amount struct{ Files, Bytes int64 }
+
+func (a *Amount) add(b Amount) { a.Files, a.Bytes = a.Files+b.Files, a.Bytes+b.Bytes }
+
+// Counts sums up entries.
+type Counts struct {
+	// Done has the entries without a pending action, by Outcome.
+	Done [outcomes]Amount
+	// Pending are the entries that wait for a batch, Deletable those with the action Delete.
+	Pending, Deletable Amount
+}
+
+// Count adds an entry of a run.
+func (c *Counts) Count(e *Entry, run int64) {
+	to := &c.Pending
+	switch e.Action {
+	case NoAction:
+		to = &c.Done[e.OutcomeIn(run)]
+	case Delete:
+		to = &c.Deletable
+	}
+	to.add(Amount{1, e.Size()})
+}
+
+// Add adds other counts.
+func (c *Counts) Add(o Counts) {
+	for i := range c.Done {
+		c.Done[i].add(o.Done[i])
+	}
+	c.Pending.add(o.Pending)
+	c.Deletable.add(o.Deletable)
+}

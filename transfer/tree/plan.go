@@ -1,0 +1,208 @@
+package tree
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"godwit/transfer/errcode"
+)
+
+// Limits of a run and of its pages.
+const (
+	// MaxPaths is the largest number of paths in a sync.
+	MaxPaths = 100_000_000
+	// LargeFile is the size in bytes above which a file is a transfer of its own.
+	LargeFile = 16 << 20
+	// pageEntries is the usual length of a page. A page that follows a page of the index may have
+	// from half to twice that length, so that a change does not shift all later pages.
+	pageEntries = 1000
+	// pageBytes bounds the small files of a page and pageLargeFiles its large files, so that the
+	// batches of a run can be spread evenly.
+	pageBytes      = 64 << 20
+	pageLargeFiles = 32
+)
+
+// Cursor is the position of a plan after a page. The zero value is the start.
+type Cursor struct {
+	// After is the last path that was decided.
+	After string
+	// Files are the source's paths up to After that begin After, such as a for a.txt: a later path
+	// a/b would collide with them.
+	Files []string
+	// Listed counts the selected files up to After, Paths all paths.
+	Listed Listed
+	Paths  int64
+}
+
+// Page is a stretch of a plan.
+type Page struct {
+	// Entries are sorted by path. There may be none.
+	Entries []Entry
+	Counts  Counts
+	// Gaps were found since the previous page. A plan that resumes may report a gap again.
+	Gaps []Gap
+	// Next is where the plan resumes after this page.
+	Next Cursor
+}
+
+// Input has the streams of a plan. The listings must begin after From.After; the index may begin
+// earlier.
+type Input struct {
+	Source, Destination iter.Seq[File]
+	// Index yields the entries of the last run, page by page.
+	Index iter.Seq2[[]Entry, error]
+	From  Cursor
+	// Due reports that the current page should end now, because the listings are slow. It may be nil.
+	Due func() bool
+}
+
+// Plan yields the pages of a run, at least one. An error of the index, or more than MaxPaths paths,
+// ends the plan with an error.
+func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
+	return func(yield func(*Page, error) bool) {
+		p := &planner{rules: rules, at: in.From, page: &Page{}}
+		p.at.Files = slices.Clone(p.at.Files)
+		p.source = newListing(in.Source, in.From.After, p.gapAt(false))
+		defer p.source.stop()
+		p.destination = newListing(in.Destination, in.From.After, p.gapAt(true))
+		defer p.destination.stop()
+		p.index = newIndex(in.Index, in.From.After)
+		defer p.index.stop()
+		for {
+			if err := p.err(); err != nil {
+				yield(nil, err)
+				return
+			}
+			path, more := p.nextPath()
+			if !more {
+				yield(p.cut(), nil)
+				return
+			}
+			endsOldPage := p.step(path)
+			if (p.full(endsOldPage) || in.Due != nil && p.page.Counts.Pending.Files > 0 && in.Due()) && !yield(p.cut(), nil) {
+				return
+			}
+		}
+	}
+}
+
+type planner struct {
+	rules               *Rules
+	source, destination *listing
+	index               *index
+	at                  Cursor
+	page                *Page
+	// smallBytes and largeFiles measure the pending work of the page.
+	smallBytes, largeFiles int64
+}
+
+func (p *planner) gapAt(destination bool) func(string, *errcode.Error) {
+	return func(folder string, err *errcode.Error) {
+		p.page.Gaps = append(p.page.Gaps, Gap{Folder: folder, AtDestination: destination, Err: err})
+	}
+}
+
+func (p *planner) err() error {
+	if p.at.Paths > MaxPaths {
+		return errcode.Errorf(errcode.TooLarge, "a sync has at most %d paths; use one sync for each subfolder", MaxPaths)
+	}
+	return p.index.err
+}
+
+// nextPath returns the least path of the three streams.
+func (p *planner) nextPath() (path string, found bool) {
+	if len(p.index.rest) > 0 {
+		path, found = p.index.rest[0].Path, true
+	}
+	for _, f := range []*File{p.source.head, p.destination.head} {
+		if f != nil && (!found || f.Path < path) {
+			path, found = f.Path, true
+		}
+	}
+	return path, found
+}
+
+// step decides for one path, and reports whether a page of the index has ended there.
+func (p *planner) step(path string) bool {
+	source, sourceKnown := p.source.take(path)
+	destination, destinationKnown := p.destination.take(path)
+	last, endsOldPage := p.index.take(path)
+	p.at.After = path
+	p.at.Paths++
+	if p.rules.Filter.SelectsPath(path) {
+		if source != nil {
+			p.at.Listed.Source++
+		}
+		if destination != nil {
+			p.at.Listed.Destination++
+		}
+	}
+	if !sourceKnown || !destinationKnown {
+		if last != nil && last.Synced != nil {
+			p.add(Entry{Path: path, Synced: last.Synced})
+		}
+		return endsOldPage
+	}
+	e, keep := p.rules.Decide(path, source, destination, last)
+	if source != nil && p.rules.Folders && e.Outcome != Ignored && e.Outcome != Skipped && e.Outcome != Failed {
+		if file := p.fileAbove(path); file != "" {
+			e.Run = p.rules.Run
+			e.Fail(errcode.Errorf(errcode.NameCollision, "the source also has the file %.200q, so the destination cannot have a folder of that name", file))
+		}
+	}
+	if keep {
+		p.add(e)
+	}
+	return endsOldPage
+}
+
+// fileAbove returns an earlier file of the source whose name a path uses for a folder, or ""
+// after noting the path as a file.
+func (p *planner) fileAbove(path string) string {
+	files := p.at.Files
+	for len(files) > 0 && !strings.HasPrefix(path, files[len(files)-1]) {
+		files = files[:len(files)-1]
+	}
+	p.at.Files = files
+	for _, file := range files {
+		if path[len(file)] == '/' {
+			return file
+		}
+	}
+	p.at.Files = append(files, path)
+	return ""
+}
+
+func (p *planner) add(e Entry) {
+	p.page.Entries = append(p.page.Entries, e)
+	p.page.Counts.Count(&e, p.rules.Run)
+	switch {
+	case e.Action == NoAction || e.Action == Delete:
+	case e.Size() > LargeFile:
+		p.largeFiles++
+	default:
+		p.smallBytes += e.Size()
+	}
+}
+
+func (p *planner) full(endsOldPage bool) bool {
+	n := len(p.page.Entries)
+	switch {
+	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles:
+		return true
+	case endsOldPage:
+		return n >= pageEntries/2
+	case len(p.index.rest) > 0:
+		return n >= 2*pageEntries
+	}
+	return n >= pageEntries
+}
+
+func (p *planner) cut() *Page {
+	page := p.page
+	page.Next = p.at
+	page.Next.Files = slices.Clone(p.at.Files)
+	p.page, p.smallBytes, p.largeFiles = &Page{}, 0, 0
+	return page
+}

@@ -1,0 +1,263 @@
+package tree
+
+import (
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// Comparison is how a sync decides that a file is unchanged.
+type Comparison string
+
+// The comparisons.
+const (
+	// CompareVersion, the default, compares each side with the version in the index.
+	CompareVersion Comparison = "VERSION"
+	// CompareChecksum reads the content of files of equal size in every run.
+	CompareChecksum Comparison = "CHECKSUM"
+	// CompareSize takes files of equal size for equal.
+	CompareSize Comparison = "SIZE"
+)
+
+// DeleteMode selects the files to delete among those that only the destination has.
+type DeleteMode string
+
+// The modes. The zero value deletes nothing.
+const (
+	// DeleteOwn deletes files that the sync has written or adopted and that have not changed since.
+	DeleteOwn DeleteMode = "OWN"
+	DeleteAll DeleteMode = "ALL"
+)
+
+// LinkMode is what a sync does with symbolic links.
+type LinkMode string
+
+// The modes. The zero value skips links.
+const (
+	// LinksKeep creates the same link at the destination.
+	LinksKeep LinkMode = "KEEP"
+	// LinksFollow copies the target. The listing must report targets in place of links.
+	LinksFollow LinkMode = "FOLLOW"
+)
+
+// settleTime is how old a modification time must be to prove that a later change gets another.
+const settleTime = time.Minute
+
+// maxName is the longest name in a folder, in bytes.
+const maxName = 255
+
+// Rules are the settings and circumstances of one run.
+type Rules struct {
+	Filter  Filter
+	Compare Comparison
+	// IfExists applies to a destination that differs from its source. The zero value overwrites.
+	IfExists request.IfExists
+	Delete   DeleteMode
+	Links    LinkMode
+	// Folders: the destination has folders, unlike a bucket, so a file a rules out a file a/b.
+	Folders bool
+	// Run is the number of the run, from 1, and Started is its start.
+	Run     int64
+	Started time.Time
+}
+
+// Decide returns the entry of a path. Each of source, destination and last, the entry of the index,
+// is nil if there is none. The entry is not needed unless keep is true.
+func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (e Entry, keep bool) {
+	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
+	if last != nil {
+		e.Synced = last.Synced
+	}
+	switch {
+	case !r.Filter.SelectsPath(path):
+		e.ignore()
+	case source == nil:
+		r.decideExtra(&e)
+	default:
+		r.decide(&e, false)
+	}
+	if e.Action == NoAction && e.Outcome == Unchanged && last != nil && last.Synced == e.Synced && last.standsForUnchanged() {
+		return *last, true
+	}
+	return e, e.Action != NoAction || e.Outcome != Ignored || e.Synced != nil
+}
+
+// DecideExactly decides again for an entry whose versions the action Stat has replaced.
+func (r *Rules) DecideExactly(e *Entry) {
+	e.Action = NoAction
+	r.decide(e, true)
+}
+
+// Differs decides again for an entry whose action Verify has found different content.
+func (r *Rules) Differs(e *Entry) {
+	outcome := Changed
+	if e.Synced != nil && e.Synced.Source.Same(e.Source) && !e.Synced.Destination.Same(e.Destination) {
+		outcome = Repaired
+	}
+	e.Action = NoAction
+	r.replace(e, outcome)
+}
+
+// InSync returns the record for two versions with the same content.
+func (r *Rules) InSync(source, destination Version) *Synced {
+	recent := source.Kind == Regular && source.ETag == "" && source.ModTime.After(r.Started.Add(-settleTime))
+	return &Synced{Source: source, Destination: destination, Recent: recent}
+}
+
+// standsForUnchanged reports whether the entry of an earlier run can stay for an unchanged file.
+func (e *Entry) standsForUnchanged() bool {
+	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
+}
+
+// repeat gives the entry an outcome that costs no write as long as it stays the same.
+func (e *Entry) repeat(outcome Outcome) { e.Outcome, e.Run, e.Destination = outcome, 0, nil }
+
+func (e *Entry) ignore() {
+	e.Source = nil
+	e.repeat(Ignored)
+}
+
+// decideExtra decides for a path that the source does not have.
+func (r *Rules) decideExtra(e *Entry) {
+	d := e.Destination
+	if d == nil || e.Synced != nil && d.conclusive() && !e.Synced.Destination.Same(d) {
+		e.Synced = nil // the file is gone, or somebody else has written it
+	}
+	deletable := r.Delete == DeleteAll || r.Delete == DeleteOwn && e.Synced != nil
+	if d == nil || !deletable || d.Kind == Special || CheckPath(e.Path, false) != nil {
+		e.ignore()
+		return
+	}
+	e.Action, e.Outcome = Delete, Deleted
+}
+
+// decide decides for a path that the source has. With exact, no better versions can be had.
+func (r *Rules) decide(e *Entry, exact bool) {
+	s, d := e.Source, e.Destination
+	switch {
+	case s.Kind == Special, s.Kind == Link && r.Links != LinksKeep:
+		e.repeat(Skipped)
+		return
+	case !exact && r.Filter.needsVersion(s): // decided below
+	case !r.Filter.selectsVersion(s, r.Started):
+		e.ignore()
+		return
+	}
+	if err := CheckPath(e.Path, r.Folders); err != nil {
+		e.Fail(err)
+		return
+	}
+	coarse := r.Filter.needsVersion(s) || d != nil && (!s.conclusive() || !d.conclusive())
+	switch {
+	case coarse && !exact:
+		e.Action, e.Outcome = Stat, Changed
+		if d == nil {
+			e.Outcome = New
+		}
+	case d == nil && e.Synced == nil:
+		e.Action, e.Outcome = Copy, New
+	case d == nil && e.Synced.Source.Same(s):
+		e.Action, e.Outcome = Copy, Repaired
+	case d == nil:
+		e.Action, e.Outcome = Copy, Changed
+	case e.Synced == nil:
+		r.decideUnknown(e)
+	default:
+		r.decideKnown(e)
+	}
+}
+
+// mayBeEqual reports whether two files can have the same content.
+func mayBeEqual(s, d *Version) bool {
+	if s.Kind == Link {
+		return d.Kind == Link && s.ETag == d.ETag
+	}
+	return d.Kind == Regular && (s.Size == d.Size || s.Size < 0 || d.Size < 0)
+}
+
+// decideUnknown decides for a destination that the sync has not written.
+func (r *Rules) decideUnknown(e *Entry) {
+	s, d := e.Source, e.Destination
+	switch sized := s.Size >= 0 && d.Size >= 0; {
+	case r.IfExists == request.IfExistsSkip, !mayBeEqual(s, d):
+		r.replace(e, Changed)
+	case s.Kind == Link, sized && r.Compare == CompareSize:
+		e.Succeed(Adopted, r.InSync(*s, *d))
+	case sized && r.Compare != CompareChecksum && provesEqual(s, d):
+		e.Succeed(Adopted, r.InSync(*s, *d))
+	default:
+		e.Action, e.Outcome = Verify, Adopted
+	}
+}
+
+// provesEqual reports whether two files of equal size have the same MD5 or, if neither has an MD5,
+// the same modification time.
+func provesEqual(s, d *Version) bool {
+	if s.MD5() != "" || d.MD5() != "" {
+		return s.MD5() == d.MD5()
+	}
+	return s.sameTime(d)
+}
+
+// MD5 returns the ETag in lower case if it has the form of an MD5, and "" otherwise. Equal content
+// does not always have equal ETags of this form, for example in encrypted buckets.
+func (v *Version) MD5() string {
+	tag := strings.ToLower(strings.Trim(v.ETag, `"`))
+	if v.Kind != Regular || len(tag) != 32 || strings.Trim(tag, "0123456789abcdef") != "" {
+		return ""
+	}
+	return tag
+}
+
+// decideKnown decides for a destination that was in sync.
+func (r *Rules) decideKnown(e *Entry) {
+	s, d, was := e.Source, e.Destination, e.Synced
+	sameSource, sameDestination := was.Source.Same(s), was.Destination.Same(d)
+	switch {
+	case sameSource && sameDestination && (s.Kind == Link || !was.Recent && r.Compare != CompareChecksum):
+		e.Succeed(Unchanged, was)
+	case !mayBeEqual(s, d):
+		r.Differs(e)
+	case s.Kind == Link:
+		e.Succeed(Unchanged, r.InSync(*s, *d))
+	case r.Compare == CompareSize && s.Size >= 0 && d.Size >= 0:
+		e.Succeed(Unchanged, was) // Synced stays, so that another comparison finds the change
+	default:
+		e.Action, e.Outcome = Verify, Unchanged
+	}
+}
+
+// replace applies IfExists to a destination that differs from its source.
+func (r *Rules) replace(e *Entry, outcome Outcome) {
+	switch r.IfExists {
+	case request.IfExistsSkip:
+		e.repeat(Skipped)
+	case request.IfExistsFail:
+		e.Fail(errcode.Errorf(errcode.DestExists, "the destination exists and differs from the source"))
+	default:
+		e.Action, e.Outcome = Copy, outcome
+	}
+}
+
+// CheckPath refuses a listed path that could leave the destination or that cannot be shown safely.
+// With folders, it also applies the limit of file systems on the length of a name.
+func CheckPath(path string, folders bool) *errcode.Error {
+	if !utf8.ValidString(path) || strings.ContainsFunc(path, chars.Unprintable) {
+		return errcode.Errorf(errcode.PathInvalid, "the path is not UTF-8 or contains a control character")
+	}
+	for name := range strings.SplitSeq(path, "/") {
+		switch {
+		case name == "..":
+			return errcode.Errorf(errcode.PathEscape, `the path contains ".."`)
+		case name == "" || name == ".":
+			return errcode.Errorf(errcode.PathInvalid, `the path is absolute or contains an empty name or "."`)
+		case folders && len(name) > maxName:
+			return errcode.Errorf(errcode.PathInvalid, "the path contains a name of more than %d bytes", maxName)
+		}
+	}
+	return nil
+}
