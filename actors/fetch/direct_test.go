@@ -139,7 +139,7 @@ func TestReadDirectChanged(t *testing.T) {
 			t.Errorf("%d bytes came", len(data))
 		}
 		var failed transfer.FetchFailed
-		for _, ev := range r.Take() {
+		for _, ev := range r.take() {
 			if ev, ok := ev.(transfer.FetchFailed); ok {
 				failed = ev
 			}

@@ -93,7 +93,7 @@ func (r *rig) again() {
 	r.run.Stop()
 	r.run.Wait()
 	r.run = fetch.NewRun(context.Background())
-	r.Take()
+	r.take()
 	found, err := r.objects.ListParts(context.Background(), storage.Upload(r.cfg.Gen.Upload))
 	if err != nil {
 		panic(err)
@@ -311,7 +311,7 @@ func TestRateLimit(t *testing.T) {
 		if took := time.Since(began); took < 22*time.Second || took > 32*time.Second {
 			t.Errorf("it took %v", took)
 		}
-		for _, ev := range r.Take() {
+		for _, ev := range r.take() {
 			if _, ok := ev.(transfer.PartStored); !ok {
 				t.Errorf("reported %T", ev)
 			}
@@ -390,7 +390,7 @@ func TestStop(t *testing.T) {
 				if took := time.Since(stopped); took > 0 {
 					t.Errorf("stopping took %v", took)
 				}
-				for _, ev := range r.Take() {
+				for _, ev := range r.take() {
 					if _, ok := ev.(transfer.PartStored); !ok {
 						t.Errorf("a stopped session reported %T", ev)
 					}
@@ -455,7 +455,7 @@ func TestSlowPartsMakeShortJournals(t *testing.T) {
 		r.cfg.Gen.Plan.PartSize = 4 << 20
 		r.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 32 << 10} }
 		r.fetch()
-		if stored := len(r.Take()); stored < 10 || stored > 51 {
+		if stored := len(r.take()); stored < 10 || stored > 51 {
 			t.Errorf("a part was stored %d times", stored)
 		}
 	})
@@ -477,7 +477,7 @@ func TestFinishStoresWhatThereIs(t *testing.T) {
 			t.Errorf("it took %v", took)
 		}
 		var reported parts.Ledger
-		for _, ev := range r.Take() {
+		for _, ev := range r.take() {
 			if grown, ok := ev.(transfer.PartGrown); ok {
 				reported.AddBeginning(grown.Part)
 			}
@@ -574,7 +574,7 @@ func TestUnknownLength(t *testing.T) {
 				}
 				r.run.Keep(resp)
 				r.fetch()
-				events := r.Take()
+				events := r.take()
 				ended, ok := events[len(events)-1].(transfer.Ended)
 				if !ok || ended.Size != size {
 					t.Fatalf("ended with %T %v, want %d bytes", events[len(events)-1], events[len(events)-1], size)
@@ -598,7 +598,7 @@ func TestFailedCommitGivesMemoryBack(t *testing.T) {
 		if counted.opened == 0 || counted.discarded != counted.opened {
 			t.Errorf("%d of %d parts were discarded", counted.discarded, counted.opened)
 		}
-		events := r.Take()
+		events := r.take()
 		if len(events) != 1 {
 			t.Fatalf("%d events, want one failure: %v", len(events), events)
 		}
