@@ -76,8 +76,8 @@ func under(path, folder string) bool { return path == folder || strings.HasPrefi
 var layers = map[string][]string{
 	"cmd":      {"client", "node/...", "internal/...", "storage/disk", "transfer/...", "protos/..."},
 	"client":   {"protos/..."},
-	"node":     {"actors/...", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
-	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "internal/protofield", "internal/webhook", "transfer/...", "protos/..."},
+	"node":     {"actors", "actors/record", "cluster/...", "storage/...", "internal/...", "transfer/...", "protos/..."},
+	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
 	"storage":  {"internal/network/...", "transfer/*"},
 	"internal": {"transfer/*"},
@@ -134,9 +134,9 @@ func TestMayImport(t *testing.T) {
 		allowed  bool
 	}{
 		{"transfer", "storage", false},
-		{"actors/fetch", "storage", true},
-		{"actors/fetch", "storage/dir", false},
-		{"actors", "actors/job", true},
+		{"actors/internal/fetch", "storage", true},
+		{"actors/internal/fetch", "storage/dir", false},
+		{"actors", "actors/internal/job", true},
 		{"actors", "cluster", false},
 		{"actors", "cluster/placement", true},
 		{"actors", "node/peers", false},

@@ -3,7 +3,7 @@ package actors
 import (
 	"context"
 
-	"godwit/actors/job"
+	"godwit/actors/internal/job"
 	"godwit/internal/webhook"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

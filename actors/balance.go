@@ -7,10 +7,10 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"godwit/actors/admission"
-	"godwit/actors/ownership"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/shard"
 	"godwit/actors/record"
-	"godwit/actors/shard"
 )
 
 const (

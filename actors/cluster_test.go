@@ -14,7 +14,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/lease"
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -121,7 +121,7 @@ func (c *testCluster) launch(name string) *actors.System {
 			old(cfg)
 		}
 		cfg.Node, cfg.Peers, cfg.Incarnation = name, peers{c, name}, name+"/"+cfg.Incarnation
-		cfg.OnSelfChanged = func(self lease.Self) { c.became(name, self) }
+		cfg.OnSelfChanged = func(self ownership.Self) { c.became(name, self) }
 		cfg.HandoverGrace = 2 * time.Second
 	}
 	defer func() { c.config = old }()
@@ -129,7 +129,7 @@ func (c *testCluster) launch(name string) *actors.System {
 }
 
 // became updates the topology, as gossip would, when a node changes its identity or role.
-func (c *testCluster) became(name string, self lease.Self) {
+func (c *testCluster) became(name string, self ownership.Self) {
 	c.mu.Lock()
 	m := &actors.Member{Name: name, Incarnation: self.Incarnation, Epoch: self.Epoch, State: actors.MemberAlive, RemoteAddr: name}
 	if self.Role.Draining {

@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/watch"
+	"godwit/actors/internal/watch"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
 	"godwit/transfer"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/minio/crc64nvme"
 
-	"godwit/actors/job"
-	"godwit/actors/places"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -75,7 +75,7 @@ func (s *System) destination(ctx context.Context, spec *request.Spec) (there cur
 	if s.cfg.stores().At(spec.Destination) == nil {
 		return there, false
 	}
-	info, err := s.Result(ctx, spec)
+	info, err := s.result(ctx, spec)
 	if errors.Is(err, storage.ErrNotPermitted) {
 		return current.Destination{Hidden: true}, true
 	}

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/actors/sets"
 	"godwit/internal/webhook"
 	"godwit/storage"
 	"godwit/storage/storagetest"

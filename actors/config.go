@@ -10,14 +10,13 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"godwit/actors/admission"
-	"godwit/actors/bandwidth"
-	"godwit/actors/job"
-	"godwit/actors/lease"
-	"godwit/actors/listing"
-	"godwit/actors/places"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/actors/sets"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/request"
@@ -67,7 +66,7 @@ type Config struct {
 	// Slots is how many transfers run at a time; 32 by default.
 	Slots int
 	// Links have the limits that transfers share; nil for none.
-	Links *bandwidth.Links
+	Links *admission.Links
 	// Shortage returns what this node lacks for a transfer, "" for nothing; it may be nil. Links
 	// must be notified of changes.
 	Shortage func(spec *request.Spec) string
@@ -83,7 +82,7 @@ type Config struct {
 	// is called with the identity and the role of the node after the start and after each change;
 	// it must not block.
 	Peers         Peers
-	OnSelfChanged func(lease.Self)
+	OnSelfChanged func(ownership.Self)
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
 	// HandoverGrace is how long a transfer that moves to another node may finish its running
@@ -160,7 +159,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Resolver = checkedResolver{c.Resolver, c.Access}
 	}
 	if c.Links == nil {
-		c.Links = bandwidth.New()
+		c.Links = admission.NewLinks()
 	}
 	if c.Meter == nil {
 		c.Meter = nopMeter{}
@@ -173,7 +172,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.setTimes()
 	if c.OnSelfChanged == nil {
-		c.OnSelfChanged = func(lease.Self) {}
+		c.OnSelfChanged = func(ownership.Self) {}
 	}
 	if c.OnRecordChanged == nil {
 		c.OnRecordChanged = func(string) {}
@@ -215,7 +214,7 @@ type Meter interface {
 	job.Meter
 	sets.Meter
 	record.Meter
-	listing.Meter
+	index.Meter
 }
 
 // maxSyncing returns how many small files may wait for the disk without a slot. None may if the

@@ -3,7 +3,7 @@ package actors
 import (
 	"time"
 
-	"godwit/actors/job"
+	"godwit/actors/internal/job"
 	"godwit/transfer/request"
 )
 

@@ -1,15 +1,15 @@
 // Package actors is the door to what runs on a node: transfers, groups and tasks. Each job has
-// a package of its own below; [System] puts them together and answers the API and other nodes.
+// a package of its own below internal; [System] puts them together and answers the API and other nodes.
 // This is its tree of actors:
 //
-//	shards               package registry: the shards of this node
+//	shards               package shard: the shards of this node
 //	└─ s<hhh>.<n>        package shard: one shard, with actors for what has something to do
 //	   ├─ t-<id>.<n>     package job: one transfer, with the effects of its state
 //	   ├─ g-<id>.<n>     package sets: one completion group, which counts its members and decides once
 //	   ├─ q-<id>.<n>     one transfer group, which gives turns
 //	   └─ k-<id>.<n>     one task, which is retried until it succeeds
 //	slots                package admission: which transfers run
-//	lease                package lease: renews the lease of this node
+//	lease                package ownership: renews the lease of this node
 //
 // A request goes from System (router.go) to the node that has the shard of the transfer: to its
 // registry, to the shard, and to the transfer's actor, which answers once the change is
@@ -23,7 +23,7 @@
 //
 //   - A transfer runs only while this process owns its record. The first refused write ends it.
 //   - Receive methods never wait, read or write. I/O runs in goroutines within the scope of the
-//     actor (package scope). Their results come back as messages that name the scope, so that an
+//     actor (package owner). Their results come back as messages that name the scope, so that an
 //     actor that has restarted ignores earlier ones.
 //   - The Apply functions of package transfer and its neighbors decide what happens next. The
 //     packages below this one do it.

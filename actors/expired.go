@@ -6,9 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/message"
-	"godwit/actors/places"
-	"godwit/actors/registry"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/shard"
 	"godwit/panics"
 	"godwit/transfer"
 	"godwit/transfer/locator"
@@ -29,7 +29,7 @@ func (s *System) deleteExpired(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
 	defer cancel()
 	ended := time.Now().Add(-s.cfg.Retention)
-	found, _ := s.ask(ctx, s.registry, &registry.FindExpired{AtLeast: enoughExpired})
+	found, _ := s.ask(ctx, s.registry, &shard.FindExpired{AtLeast: enoughExpired})
 	ids, _ := found.([]string)
 	var all errgroup.Group
 	for _, id := range ids {

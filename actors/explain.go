@@ -5,10 +5,9 @@ import (
 	"context"
 	"time"
 
-	"godwit/actors/admission"
-	"godwit/actors/explain"
-	"godwit/actors/message"
-	"godwit/actors/places"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/transfer"
 )
@@ -48,8 +47,8 @@ func (s *System) explainHere(ctx context.Context, id string) *message.Result {
 			waiting = s.whyNoTurn(ctx, state)
 		}
 	}
-	now := explain.Running{Report: res.Performance, Host: places.Host(res.Snapshot.State.SourceURL()), InFlight: res.Snapshot.InFlight}
-	return &message.Result{Snapshot: res.Snapshot, Reasons: explain.Reasons(&res.Snapshot.State, waiting, now)}
+	now := explainRunning{BottleneckReport: res.Performance, Host: places.Host(res.Snapshot.State.SourceURL()), InFlight: res.Snapshot.InFlight}
+	return &message.Result{Snapshot: res.Snapshot, Reasons: explainState(&res.Snapshot.State, waiting, now)}
 }
 
 // whyNoTurn returns why a queued transfer does not request a slot.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"godwit/actors/admission"
-	"godwit/actors/lease"
-	"godwit/actors/message"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/transfer/request"
 )
@@ -14,7 +14,7 @@ import (
 // Crash makes a top-level actor panic.
 func (s *System) Crash(name string) {
 	message := map[string]any{
-		"shards": (*message.Create)(nil), "lease": (*lease.SetRole)(nil),
+		"shards": (*message.Create)(nil), "lease": (*ownership.SetRole)(nil),
 		"slots": (*admission.Request)(nil),
 	}[name]
 	s.actors.Root.Send(s.actors.NewLocalPID(name), message)
@@ -30,7 +30,7 @@ func (s *System) CreateLocally(ctx context.Context, spec request.Spec) error {
 
 // Abandon stops a system as kill -9 would: nothing is recorded or finished.
 func (s *System) Abandon() {
-	s.actors.Root.Send(s.registry, &lease.Lost{})
+	s.actors.Root.Send(s.registry, &ownership.LeaseLost{})
 	s.shutdown()
 }
 

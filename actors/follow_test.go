@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/watch"
+	"godwit/actors/internal/watch"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"

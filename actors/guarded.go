@@ -4,7 +4,7 @@ import (
 	"context"
 	"io"
 
-	"godwit/actors/lease"
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
@@ -15,7 +15,7 @@ import (
 type guardCheck func(ctx context.Context, op, name string) error
 
 // leaseGuard is the [places.Guard] of a node.
-type leaseGuard struct{ *lease.Guard }
+type leaseGuard struct{ *ownership.Guard }
 
 func (g leaseGuard) Stream(w backend.StreamWriter) backend.StreamWriter {
 	return guardedUploads{w, g.Check}

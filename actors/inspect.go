@@ -5,7 +5,7 @@ import (
 	"io"
 	"net/http"
 
-	"godwit/actors/job"
+	"godwit/actors/internal/job"
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer"

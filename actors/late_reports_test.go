@@ -11,7 +11,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/crash"
+	"godwit/actors/internal/owner"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -29,7 +29,7 @@ func (slowMessages) Enabled(context.Context, slog.Level) bool { return true }
 func (h slowMessages) WithAttrs([]slog.Attr) slog.Handler     { return h }
 
 func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level != crash.LevelMessage {
+	if r.Level != owner.CrashMessage {
 		return h.Handler.Handle(ctx, r)
 	}
 	r.Attrs(func(a slog.Attr) bool {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"godwit/actors/bandwidth"
-	"godwit/actors/message"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	"godwit/panics"
@@ -22,7 +22,7 @@ func (s *System) keepLinks() {
 	links := s.cfg.Links
 	links.Notify(func() { s.actors.Root.Send(s.registry, &message.LinksChanged{}) })
 	if s.cfg.Peers != nil {
-		links.Share(bandwidth.Sharing{Nodes: s.usableNodes, Ask: s.requestBandwidth})
+		links.Share(admission.LinkSharing{Nodes: s.usableNodes, Ask: s.requestBandwidth})
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
@@ -84,24 +84,24 @@ func (s *System) releaseLinks(ctx context.Context) {
 }
 
 // Links returns the network links of this node.
-func (s *System) Links() []bandwidth.Status { return s.cfg.Links.List() }
+func (s *System) Links() []admission.LinkStatus { return s.cfg.Links.List() }
 
 // OpenLink opens a link on all nodes; a duration of 0 closes it.
-func (s *System) OpenLink(ctx context.Context, name string, d time.Duration, by string) (bandwidth.Status, error) {
-	named := func(l bandwidth.Status) bool { return l.Name == name }
+func (s *System) OpenLink(ctx context.Context, name string, d time.Duration, by string) (admission.LinkStatus, error) {
+	named := func(l admission.LinkStatus) bool { return l.Name == name }
 	if !slices.ContainsFunc(s.Links(), named) {
-		return bandwidth.Status{}, &errcode.Error{
+		return admission.LinkStatus{}, &errcode.Error{
 			Code: errcode.LinkNotFound, Op: "open link", Subject: name, Message: "the configuration of this node has no such link",
 		}
 	}
 	now := s.cfg.Links.Now().UTC()
 	if err := s.cfg.Links.Open(ctx, s.records, name, link.Opening{At: now, Until: now.Add(d), By: by}); err != nil {
-		return bandwidth.Status{}, record.AsError(err)
+		return admission.LinkStatus{}, record.AsError(err)
 	}
 	s.cfg.Logger.InfoContext(ctx, "link opened", slog.String("link", name), slog.Duration("for", d), slog.String("by", by))
 	links := s.Links()
 	if i := slices.IndexFunc(links, named); i >= 0 {
 		return links[i], nil
 	}
-	return bandwidth.Status{}, nil
+	return admission.LinkStatus{}, nil
 }

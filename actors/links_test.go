@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/bandwidth"
+	"godwit/actors/internal/admission"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
@@ -18,12 +18,12 @@ import (
 
 // withLink has the nodes of a test use one link, or none without a timetable, of which each life knows only what is
 // recorded. It returns the links of the last one.
-func (b *bubble) withLink(l link.Link, timetable string) func() *bandwidth.Links {
+func (b *bubble) withLink(l link.Link, timetable string) func() *admission.Links {
 	b.Helper()
-	var links *bandwidth.Links
+	var links *admission.Links
 	b.config = func(c *actors.Config) {
 		rareRenewals(c)
-		links = bandwidth.New()
+		links = admission.NewLinks()
 		if b.clock != nil {
 			links.Now = b.clock
 		}
@@ -32,17 +32,17 @@ func (b *bubble) withLink(l link.Link, timetable string) func() *bandwidth.Links
 		}
 		c.Links = links
 	}
-	return func() *bandwidth.Links { return links }
+	return func() *admission.Links { return links }
 }
 
-func (b *bubble) setLink(links *bandwidth.Links, l link.Link, timetable string) {
+func (b *bubble) setLink(links *admission.Links, l link.Link, timetable string) {
 	b.Helper()
 	table, err := link.ParseTimetable(timetable)
 	if err != nil {
 		b.Fatal(err)
 	}
 	l.Name, l.Timetable, l.Location, l.Rates = "lte", table, time.UTC, link.Rates{Down: link.Unlimited, Up: link.Unlimited}
-	links.Set(bandwidth.Config{Links: []*link.Link{&l}})
+	links.Set(admission.LinksConfig{Links: []*link.Link{&l}})
 }
 
 // waits wants a transfer to wait for one reason.

@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/catalog"
+	"godwit/actors/internal/index"
 	"godwit/storage"
 	"godwit/storage/recordlog"
 	"godwit/transfer/request"
@@ -23,7 +23,7 @@ func BenchmarkList(b *testing.B) {
 		for name, query := range map[string]actors.Query{
 			"oldest":  {},
 			"latest":  {Descending: true},
-			"largest": {Order: catalog.BySize, Descending: true},
+			"largest": {Order: index.BySize, Descending: true},
 			"none":    {Statuses: []string{"FAILED"}},
 			"label":   {Labels: map[string]string{"last": "true"}},
 			"group":   {Group: "none"},

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"godwit/actors"
-	"godwit/actors/crash"
+	"godwit/actors/internal/owner"
 	"godwit/transfer"
 )
 
@@ -31,7 +31,7 @@ func (l *messageLog) Enabled(context.Context, slog.Level) bool { return true }
 func (l *messageLog) WithAttrs([]slog.Attr) slog.Handler       { return l }
 
 func (l *messageLog) Handle(ctx context.Context, r slog.Record) error {
-	if r.Level != crash.LevelMessage {
+	if r.Level != owner.CrashMessage {
 		return l.Handler.Handle(ctx, r)
 	}
 	r.Attrs(func(a slog.Attr) bool {

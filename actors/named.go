@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"godwit/actors/places"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
@@ -49,8 +49,8 @@ func (s *System) serveTouch(_ context.Context, c *clusterpb.GetCall) (*clusterpb
 	return &clusterpb.Empty{}, nil
 }
 
-// Result describes the object at the destination of a download.
-func (s *System) Result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
+// result describes the object at the destination of a download.
+func (s *System) result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
 	return s.cfg.stores().For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
 }
 

@@ -1,32 +1,99 @@
 package actors
 
 import (
-	"godwit/actors/listing"
-	"godwit/actors/lists"
-	"godwit/actors/sets/delivery"
-	"godwit/actors/sets/requests"
+	"context"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
+	"godwit/actors/internal/tracing"
+	"godwit/actors/internal/watch"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/locator"
+	"godwit/transfer/request"
 )
 
+// This file has the names of the internal packages that a node needs.
+
 // setRequests gives System its methods for groups and tasks.
-type setRequests = requests.Sets
+type setRequests = sets.Requests
 
 type (
 	// Query selects transfers for List.
-	Query = listing.Query
+	Query = index.Query
 	// Cursor is a position in a list.
-	Cursor = listing.Cursor
+	Cursor = index.Cursor
+	// Order is the order of a list.
+	Order = index.Order
 	// Ended are transfers whose records need not be read at once.
-	Ended = listing.Ended
-	// Page is one page of a list.
-	Page = lists.Page
+	Ended = index.Ended
+	// End describes the end of a transfer for the Meter.
+	End = job.End
 	// Completion is a completion group as users see it.
-	Completion = requests.Completion
+	Completion = sets.Completion
 	// Group is a transfer group as users see it.
-	Group = requests.Group
+	Group = sets.Group
 	// Task is a task as users see it.
-	Task = requests.Task
+	Task = sets.Task
 	// TaskActions are what tasks act on.
-	TaskActions = delivery.Actions
+	TaskActions = sets.Actions
 	// CommandResult is how a command of a task ended.
-	CommandResult = delivery.CommandResult
+	CommandResult = sets.CommandResult
+	// Links enforces the limits of a node's network links.
+	Links = admission.Links
+	// LinksConfig is the configuration of Links.
+	LinksConfig = admission.LinksConfig
+	// LinkStatus is the state of a network link.
+	LinkStatus = admission.LinkStatus
+	// Stores finds the backends for the URLs of a transfer.
+	Stores = places.Stores
+	// Content describes the result of a transfer for readers.
+	Content = watch.Content
+	// ReadOptions select a range of a result.
+	ReadOptions = watch.ReadOptions
+	// Self is the identity and the role of this node.
+	Self = ownership.Self
+	// SpanIDs generates the ids of spans.
+	SpanIDs = tracing.IDs
 )
+
+// The orders of a list.
+const (
+	ByID       = index.ByID
+	ByCreation = index.ByCreation
+	ByEnd      = index.ByEnd
+	BySize     = index.BySize
+)
+
+const (
+	// NoTimeout makes a reader wait for a paused transfer without a limit.
+	NoTimeout = watch.NoTimeout
+	// LeasePrefix begins the keys of leases in the state store.
+	LeasePrefix = ownership.LeasePrefix
+	// OwnersKey is the key of the record that assigns shards to nodes.
+	OwnersKey = ownership.Key
+)
+
+// NewLinks returns Links without any link.
+func NewLinks() *Links { return admission.NewLinks() }
+
+// NextEpoch returns the epoch that the next lease of a node will have.
+func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uint64, error) {
+	return ownership.NextEpoch(ctx, store, node)
+}
+
+// WokenLease returns a copy of an idle lease that a living node answers with a renewal.
+func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(lease) }
+
+// NormalizeTraceparent returns the canonical form of a traceparent header, "" if it is invalid.
+func NormalizeTraceparent(header string) string { return tracing.Normalize(header) }
+
+// Uses reports whether a transfer reads from or writes to a scheme with a property.
+func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool { return places.Uses(spec, has) }
+
+// IsOtherServer reports whether the settings name another S3 server than the one where a transfer began.
+func IsOtherServer(begun, wanted string) bool { return places.IsOtherServer(begun, wanted) }

@@ -6,9 +6,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/lease"
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
-	"godwit/actors/retry"
+	"godwit/internal/retry"
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
@@ -64,7 +64,7 @@ func (s *System) fillStatus(ctx context.Context, n *NodeStatus) {
 // Cordon moves everything from a node to others and gives it nothing new, or ends that, and a
 // drain as well.
 func (s *System) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
-	if err := s.assign(ctx, name, lease.Role{Cordoned: cordoned}); err != nil {
+	if err := s.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err
 	}
 	return s.node(ctx, name)
@@ -73,7 +73,7 @@ func (s *System) Cordon(ctx context.Context, name string, cordoned bool) (NodeSt
 // Drain moves everything from a node to others, and returns when that is done. If ctx ends before,
 // the drain continues.
 func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
-	if err := s.assign(ctx, name, lease.Role{Draining: true}); err != nil {
+	if err := s.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
 		return NodeStatus{}, err
 	}
 	for {
@@ -115,7 +115,7 @@ func (s *System) memberNamed(name string) (Member, error) {
 }
 
 // assign sets the role of a node.
-func (s *System) assign(ctx context.Context, name string, role lease.Role) error {
+func (s *System) assign(ctx context.Context, name string, role ownership.Role) error {
 	m, err := s.memberNamed(name)
 	switch {
 	case err != nil:
@@ -145,7 +145,7 @@ func nodeUnreachable(name string, err error) *errcode.Error {
 }
 
 // setRole sets the role of this node, which is announced to others and kept in the lease.
-func (s *System) setRole(ctx context.Context, role lease.Role) error {
-	_, err := s.ask(ctx, s.holder, &lease.SetRole{Role: role})
+func (s *System) setRole(ctx context.Context, role ownership.Role) error {
+	_, err := s.ask(ctx, s.holder, &ownership.SetRole{Role: role})
 	return err
 }

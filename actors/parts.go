@@ -6,18 +6,13 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/admission"
-	"godwit/actors/job"
-	"godwit/actors/lease"
-	"godwit/actors/lists"
-	"godwit/actors/ownership"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sets"
+	"godwit/actors/internal/shard"
 	"godwit/actors/record"
-	"godwit/actors/registry"
-	"godwit/actors/scope"
-	"godwit/actors/sets"
-	"godwit/actors/sets/delivery"
-	"godwit/actors/sets/requests"
-	"godwit/actors/shard"
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/task"
@@ -36,8 +31,8 @@ func (s *System) admissionConfig() admission.Config {
 	}
 }
 
-func (s *System) registryConfig() *registry.Config {
-	return &registry.Config{
+func (s *System) registryConfig() *shard.RegistryConfig {
+	return &shard.RegistryConfig{
 		Self: ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation}, Alone: s.cfg.Peers == nil,
 		Records: s.records, Ended: s.cfg.Ended, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
 		Hint: func(ctx context.Context, to Member) error {
@@ -48,8 +43,8 @@ func (s *System) registryConfig() *registry.Config {
 	}
 }
 
-func (s *System) listsConfig() lists.Config {
-	return lists.Config{
+func (s *System) listsConfig() listerConfig {
+	return listerConfig{
 		Node: s.cfg.Node, Alone: s.cfg.Peers == nil, Records: s.records, Summarized: s.cfg.RemoteRecords, Stores: s.cfg.stores(), Timeout: s.cfg.RouteTimeout,
 		Others: func() ([]Member, bool) {
 			r := s.routes.Load()
@@ -69,8 +64,8 @@ func (s *System) listsConfig() lists.Config {
 func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.Config {
 	cfg, alone := &s.cfg, s.cfg.Peers == nil
 	claims := &ownership.Claims{Node: self.Node, Alone: alone, Nodes: s.nodes, Serves: s.serves}
-	newScope := func() *scope.Scope {
-		next := lease.NewScope(self.Incarnation)
+	newScope := func() *owner.Scope {
+		next := ownership.NewScope(self.Incarnation)
 		next.Context, next.Pool = panics.WithLogger(next.Context, cfg.Logger), s.pool
 		return next
 	}
@@ -84,7 +79,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Died: func(ctx context.Context, node, incarnation string) bool {
 				ctx, cancel := context.WithTimeout(ctx, cfg.CallTimeout)
 				defer cancel()
-				return lease.Died(ctx, cfg.Records, node, incarnation)
+				return ownership.Died(ctx, cfg.Records, node, incarnation)
 			},
 			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
 			Share:    s.sharing.Source,
@@ -92,13 +87,13 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Syncing:  make(chan struct{}, cfg.maxSyncing()),
 			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
 			CreateTask: func(ctx context.Context, state *task.State) error {
-				return requests.CreateTask(ctx, s, cfg.Sealer, state)
+				return sets.CreateTask(ctx, s, cfg.Sealer, state)
 			},
 		},
 		Sets: &sets.Config{
 			Self: self, Alone: alone, Cluster: s, Records: s.records, Retention: cfg.retention(),
 			Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random, Reached: cfg.Reached,
-			Delivery:   &delivery.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
+			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
 			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry,
 		},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,

@@ -7,10 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/admission"
-	"godwit/actors/lease"
-	"godwit/actors/lists"
-	"godwit/actors/message"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/ownership"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
@@ -79,8 +78,8 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.serveGet)
 	case kindExplain:
 		return serve(ctx, body, s.serveExplain)
-	case lists.KindList:
-		return serve(ctx, body, s.lists.ServeList)
+	case kindList:
+		return serve(ctx, body, s.lists.serveList)
 	case kindFollow:
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.FollowCall) (*clusterpb.FollowResult, error) {
 			return s.hub.Serve(ctx, from, c), nil
@@ -94,10 +93,10 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 		return serve(ctx, body, s.serveRole)
 	case kindEntity:
 		return serve(ctx, body, s.serveEntity)
-	case lists.KindEntities:
-		return serve(ctx, body, s.lists.ServeEntities)
-	case lists.KindMembers:
-		return serve(ctx, body, s.lists.ServeMembers)
+	case kindEntities:
+		return serve(ctx, body, s.lists.serveEntities)
+	case kindMembers:
+		return serve(ctx, body, s.lists.serveMembers)
 	case kindTurn:
 		return serve(ctx, body, s.serveTurn)
 	case kindPiece:
@@ -165,7 +164,7 @@ func (s *System) serveStatus(ctx context.Context, _ *clusterpb.StatusCall) (*clu
 }
 
 func (s *System) serveRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {
-	return &clusterpb.RoleResult{}, s.setRole(ctx, lease.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
+	return &clusterpb.RoleResult{}, s.setRole(ctx, ownership.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
 }
 
 func (s *System) serveTurn(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {

@@ -5,9 +5,9 @@ import (
 	"io"
 	"time"
 
-	"godwit/actors/fetch"
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/watch"
 	"godwit/actors/record"
-	"godwit/actors/watch"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"

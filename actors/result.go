@@ -8,9 +8,9 @@ import (
 	"errors"
 	"strings"
 
-	"godwit/actors/catalog"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/actors/sets/requests"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer"
@@ -99,7 +99,7 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	if last != nil {
 		return last, nil
 	}
-	if err := requests.CheckNew(ctx, s.setRequests, &t.Spec); err != nil {
+	if err := sets.CheckNew(ctx, s.setRequests, &t.Spec); err != nil {
 		return nil, err
 	}
 	t.FindResult(there, c.response, c.Source.Validator)
@@ -121,7 +121,7 @@ const lastDownloadsPage = 4
 func (s *System) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
 		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
-		Order: catalog.ByEnd, Descending: true, Limit: lastDownloadsPage,
+		Order: index.ByEnd, Descending: true, Limit: lastDownloadsPage,
 	}
 	for {
 		page, err := s.List(ctx, q)

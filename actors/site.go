@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"godwit/actors/message"
-	"godwit/actors/places"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
 	"godwit/transfer"
 	"godwit/transfer/request"
 )

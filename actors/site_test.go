@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"godwit/actors/actorstest"
-	"godwit/actors/lease"
-	"godwit/actors/places"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
 	"godwit/storage"
 	"godwit/transfer/request"
 )
@@ -20,7 +20,7 @@ func (s sited) Site() string                       { return s.at }
 func (s sited) At(site string) storage.ObjectStore { return sited{at: site} }
 
 func TestStoreIsThatOfTheRecord(t *testing.T) {
-	cfg := Config{guard: leaseGuard{&lease.Guard{}}, Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
+	cfg := Config{guard: leaseGuard{&ownership.Guard{}}, Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": sited{at: "http://here?"}, "file": nil})}
 	for name, tc := range map[string]struct {
 		spec request.Spec
 		site string

@@ -6,7 +6,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/places"
+	"godwit/actors/internal/places"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"

@@ -11,9 +11,9 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/catalog"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/sets"
 	"godwit/actors/record"
-	"godwit/actors/sets/requests"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -220,7 +220,7 @@ func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 		}
 		for _, id := range ids {
 			c.create(c.any(0), c.spec(id), true)
-			if err := requests.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
+			if err := sets.CreateTask(c.Context(), c.any(0), actorstest.Sealer{}, &task.State{ID: id, Spec: task.Spec{Kind: task.Notification, Text: "done", Channel: "ops"}}); err != nil {
 				c.Fatal(err)
 			}
 		}
@@ -262,8 +262,8 @@ func TestListOfLostNodeUsesSummaries(t *testing.T) {
 			c.Fatalf("%d transfers after %d reads, %v", len(page.Transfers), counts.reads.Load(), err)
 		}
 		var got []string
-		for next := new(catalog.Place); next != nil; next = page.Next {
-			if page, err = c.any(0).List(c.Context(), actors.Query{Order: catalog.ByID, After: *next, Limit: 40}); err != nil {
+		for next := new(index.Place); next != nil; next = page.Next {
+			if page, err = c.any(0).List(c.Context(), actors.Query{Order: index.ByID, After: *next, Limit: 40}); err != nil {
 				c.Fatal(err)
 			}
 			for _, snap := range page.Transfers {

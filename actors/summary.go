@@ -6,9 +6,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/rate"
+	"godwit/actors/internal/shard"
 	"godwit/actors/record"
-	"godwit/actors/registry"
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
@@ -81,28 +80,28 @@ func (s *System) statusOf(ctx context.Context, m Member) (*clusterpb.StatusResul
 }
 
 func (s *System) statusHere(ctx context.Context) (*clusterpb.StatusResult, error) {
-	res, err := askFor[*clusterpb.StatusResult](ctx, s, s.registry, &registry.Status{})
+	res, err := askFor[*clusterpb.StatusResult](ctx, s, s.registry, &shard.Status{})
 	if err != nil {
 		return nil, err
 	}
-	res.Received, res.Sent = s.throughput.received.PerSecond(), s.throughput.sent.PerSecond()
+	res.Received, res.Sent = s.throughput.received.perSecond(), s.throughput.sent.perSecond()
 	return res, nil
 }
 
 // throughputMeter is a Meter that also measures the throughput.
 type throughputMeter struct {
 	Meter
-	received, sent rate.Meter
+	received, sent rateMeter
 }
 
 // Received implements [Meter].
 func (m *throughputMeter) Received(host string, n int64) {
-	m.received.Add(n)
+	m.received.add(n)
 	m.Meter.Received(host, n)
 }
 
 // Sent implements [Meter].
 func (m *throughputMeter) Sent(host string, n int64) {
-	m.sent.Add(n)
+	m.sent.add(n)
 	m.Meter.Sent(host, n)
 }

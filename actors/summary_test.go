@@ -9,7 +9,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/catalog"
+	"godwit/actors/internal/index"
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -41,12 +41,12 @@ func TestOrders(t *testing.T) {
 		}{
 			"created":     {actors.Query{}, created},
 			"latest":      {actors.Query{Descending: true}, latest},
-			"size":        {actors.Query{Order: catalog.BySize}, latest},
-			"largest":     {actors.Query{Order: catalog.BySize, Descending: true}, created},
-			"id":          {actors.Query{Order: catalog.ByID}, slices.Sorted(slices.Values(created))},
-			"end":         {actors.Query{Order: catalog.ByEnd}, slices.Sorted(slices.Values(created))},
+			"size":        {actors.Query{Order: index.BySize}, latest},
+			"largest":     {actors.Query{Order: index.BySize, Descending: true}, created},
+			"id":          {actors.Query{Order: index.ByID}, slices.Sorted(slices.Values(created))},
+			"end":         {actors.Query{Order: index.ByEnd}, slices.Sorted(slices.Values(created))},
 			"by URL":      {actors.Query{Search: "origin.EXAMPLE/films"}, films},
-			"by id":       {actors.Query{Search: "T1", Order: catalog.ByID, Descending: true}, []string{"t19", "t18", "t17", "t16", "t15", "t14", "t13", "t12", "t11", "t10"}},
+			"by id":       {actors.Query{Search: "T1", Order: index.ByID, Descending: true}, []string{"t19", "t18", "t17", "t16", "t15", "t14", "t13", "t12", "t11", "t10"}},
 			"by target":   {actors.Query{Search: strings.ToUpper(dest("t07"))}, []string{"t07"}},
 			"not queries": {actors.Query{Search: "hidden"}, nil},
 		} {
@@ -140,7 +140,7 @@ func TestSummary(t *testing.T) {
 		if got.Received < partSize/2 || got.Sent != 0 {
 			t.Errorf("%d bytes a second in, %d out", got.Received, got.Sent)
 		}
-		if ids := c.pages(actors.Query{NeedsAttention: true, AttentionCode: "http.status", Order: catalog.ByID, Limit: 1}); !slices.Equal(ids, []string{"gone", "waits"}) {
+		if ids := c.pages(actors.Query{NeedsAttention: true, AttentionCode: "http.status", Order: index.ByID, Limit: 1}); !slices.Equal(ids, []string{"gone", "waits"}) {
 			t.Errorf("%v need attention", ids)
 		}
 		if _, err := c.any(0).Command(c.Context(), "gone", transfer.Acknowledge{}, ""); err != nil {

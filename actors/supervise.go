@@ -3,8 +3,8 @@ package actors
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
-	"godwit/actors/crash"
-	"godwit/actors/lease"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
 	"godwit/transfer/errcode"
 )
 
@@ -13,7 +13,7 @@ import (
 // loss of the lease.
 func (s *System) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
 	crashes.Fail()
-	if child.Equal(s.registry) || child.Equal(s.holder) || crashes.NumberOfFailures(crash.Memory) > crash.Limit {
+	if child.Equal(s.registry) || child.Equal(s.holder) || crashes.NumberOfFailures(owner.Memory) > owner.CrashLimit {
 		sup.StopChildren(child)
 		s.fail(errcode.Errorf(errcode.Internal, "actor %s failed: %v", child.Id, reason))
 		return
@@ -22,5 +22,5 @@ func (s *System) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child
 	if r := s.routes.Load(); r != nil {
 		s.setRoutes(r)
 	}
-	s.actors.Root.Send(s.holder, &lease.RestartWork{})
+	s.actors.Root.Send(s.holder, &ownership.RestartWork{})
 }

@@ -10,7 +10,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/crash"
+	"godwit/actors/internal/owner"
 	"godwit/panics"
 	"godwit/storage/backend"
 	"godwit/storage/storagetest"
@@ -231,7 +231,7 @@ func TestPanicOfEndpointIsCrash(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 4, func(b *bubble) {
-				const crashes = crash.Limit + 1
+				const crashes = owner.CrashLimit + 1
 				source := &panickingSource{Source: b.source, run: run}
 				source.left.Store(crashes)
 				b.config = func(c *actors.Config) { actorstest.UseSource(c.Backends, source) }

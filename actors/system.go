@@ -12,22 +12,17 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	cmap "github.com/orcaman/concurrent-map"
 
-	"godwit/actors/admission"
-	"godwit/actors/crash"
-	"godwit/actors/fetch"
-	"godwit/actors/lease"
-	"godwit/actors/listing"
-	"godwit/actors/lists"
-	"godwit/actors/message"
-	"godwit/actors/ownership"
-	"godwit/actors/places"
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
+	"godwit/actors/internal/shard"
+	"godwit/actors/internal/watch"
 	"godwit/actors/record"
-	"godwit/actors/registry"
-	"godwit/actors/scope"
-	"godwit/actors/sets/requests"
-	"godwit/actors/share"
-	"godwit/actors/spool"
-	"godwit/actors/watch"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
@@ -45,7 +40,7 @@ type System struct {
 	cfg    Config
 	actors *actor.ActorSystem
 	// pool runs the shards, their actors and their work.
-	pool *scope.Pool
+	pool *owner.Pool
 	// slots is the actor that grants slots, registry the one that runs the shards of this node.
 	slots, registry *actor.PID
 	records         *record.Store
@@ -53,7 +48,7 @@ type System struct {
 	hub *watch.Hub
 	// holder is the actor that renews the lease of this node, lease its configuration.
 	holder *actor.PID
-	lease  lease.Config
+	lease  ownership.LeaseConfig
 	// routes has the owners of transfers; nil until a topology is known.
 	routes atomic.Pointer[routes]
 	// owners has the owners of shards, nodes the leases of other nodes.
@@ -62,11 +57,11 @@ type System struct {
 	// readers connects readers with downloads that run here.
 	readers *fetch.Readers
 	// sharing makes transfers of the same URL fetch it only once.
-	sharing *share.Sharing
+	sharing *watch.Sharing
 	// lists lists what all nodes have.
-	lists *lists.Lists
+	lists *lister
 	// spool stores content for uploads.
-	spool  *spool.Store
+	spool  *places.Spool
 	failed chan error
 	// throughput measures the throughput of this node.
 	throughput *throughputMeter
@@ -94,7 +89,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 		return nil, err
 	}
 	s.keepLinks()
-	if err := s.await(ctx, s.holder, &lease.AwaitLease{}); err != nil {
+	if err := s.await(ctx, s.holder, &ownership.AwaitLease{}); err != nil {
 		s.shutdown()
 		return nil, err
 	}
@@ -111,18 +106,18 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 
 // AwaitLoaded returns when this node has loaded all its transfers.
 func (s *System) AwaitLoaded(ctx context.Context) error {
-	return s.await(ctx, s.registry, &registry.AwaitLoaded{})
+	return s.await(ctx, s.registry, &shard.AwaitLoaded{})
 }
 
 func newSystem(cfg Config) *System {
 	s := &System{failed: make(chan error, 1), ended: make(chan struct{}), endLinks: func() {}, throughput: &throughputMeter{Meter: cfg.Meter}}
-	cfg.Meter, s.pool = s.throughput, &scope.Pool{}
+	cfg.Meter, s.pool = s.throughput, &owner.Pool{}
 	s.actors = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(atLeast{slog.LevelWarn, cfg.Logger.Handler()}).With(slog.String("component", "actor"))
 	}))
-	guard := &lease.Guard{Limit: cfg.LeaseTimeout}
+	guard := &ownership.Guard{Limit: cfg.LeaseTimeout}
 	unguarded := &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
-	s.lease = lease.Config{
+	s.lease = ownership.LeaseConfig{
 		Lease: &recordpb.Lease{
 			Node: cfg.Node, Incarnation: cfg.Incarnation, Version: cfg.Version,
 			ApiAddr: cfg.APIAddr, RemoteAddr: cfg.RemoteAddr, GossipAddr: cfg.GossipAddr,
@@ -134,30 +129,30 @@ func newSystem(cfg Config) *System {
 		OnChanged: cfg.OnSelfChanged, OnRenewed: func() { s.owners.Refresh() }, OnFailed: func(err error) { s.fail(record.AsError(err)) },
 	}
 	ownership.SetTimeout(s.lease.Lease, cfg.LeaseTimeout)
-	s.nodes = &ownership.Nodes{Self: cfg.Node, Records: cfg.Records, Prefix: lease.Prefix, Own: guard, Logger: cfg.Logger}
+	s.nodes = &ownership.Nodes{Self: cfg.Node, Records: cfg.Records, Prefix: ownership.LeasePrefix, Own: guard, Logger: cfg.Logger}
 	cfg.Records = guard.Records(cfg.Records)
 	cfg.guard = leaseGuard{guard}
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.hub = watch.New(s.watching(cfg))
-	s.setRequests = requests.New(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
-	s.spool = &spool.Store{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
+	s.setRequests = sets.NewRequests(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
+	s.spool = &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.owners, s.readers = cfg, &ownership.Directory{}, &fetch.Readers{}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
-	s.lists = lists.New(s.listsConfig())
-	s.sharing = share.New(share.Config{Lead: s.askLeader, Read: s.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
+	s.lists = newLister(s.listsConfig())
+	s.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.askLeader, Read: s.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
 	return s
 }
 
 func (s *System) spawn() error {
-	root, log, guarded := s.actors.Root, crash.Log(s.cfg.Logger), actor.WithGuardian(s)
+	root, log, guarded := s.actors.Root, owner.LogCrashes(s.cfg.Logger), actor.WithGuardian(s)
 	for _, a := range []struct {
 		name string
 		make func() actor.Producer
 		pid  **actor.PID
 	}{
 		{"slots", func() actor.Producer { return admission.NewSlots(s.admissionConfig()) }, &s.slots},
-		{"shards", func() actor.Producer { return registry.New(s.registryConfig()) }, &s.registry},
-		{"lease", func() actor.Producer { return lease.NewHolder(s.lease, s.registry) }, &s.holder},
+		{"shards", func() actor.Producer { return shard.NewRegistry(s.registryConfig()) }, &s.registry},
+		{"lease", func() actor.Producer { return ownership.NewLeaseHolder(s.lease, s.registry) }, &s.holder},
 	} {
 		var err error
 		if *a.pid, err = root.SpawnNamed(actor.PropsFromProducer(a.make(), log, guarded), a.name); err != nil {
@@ -195,7 +190,7 @@ func (s *System) Stop(ctx context.Context) error {
 	_, err := s.ask(ctx, s.registry, &message.StopAll{})
 	if err == nil {
 		s.releaseLinks(ctx)
-		_, err = s.ask(ctx, s.holder, &lease.Release{})
+		_, err = s.ask(ctx, s.holder, &ownership.ReleaseLease{})
 	}
 	s.shutdown()
 	return err
@@ -209,7 +204,7 @@ const flushTimeout = time.Second
 func (s *System) flushSummaries(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	if summaries, err := askFor[*listing.Summaries](ctx, s, s.registry, &registry.FindSummaries{}); err == nil {
+	if summaries, err := askFor[*index.Summaries](ctx, s, s.registry, &shard.FindSummaries{}); err == nil {
 		summaries.Flush(ctx)
 	}
 }
@@ -262,7 +257,7 @@ func (s *System) create(ctx context.Context, spec request.Spec, start, replace b
 		return nil, false, err
 	}
 	if !res.Created {
-		err = requests.Rejoin(ctx, s.setRequests, &res.Snapshot.State)
+		err = sets.Rejoin(ctx, s.setRequests, &res.Snapshot.State)
 	}
 	return res.Snapshot, res.Created, err
 }
@@ -280,7 +275,7 @@ func (s *System) checkDownload(ctx context.Context, t *transfer.State) error {
 	if err := s.spool.CheckStored(ctx, spec); err != nil {
 		return err
 	}
-	if err := requests.CheckNew(ctx, s.setRequests, spec); err != nil {
+	if err := sets.CheckNew(ctx, s.setRequests, spec); err != nil {
 		return err
 	}
 	if spec.IfExists == request.IfExistsFail && !spec.ContinuesDestination() {
@@ -293,12 +288,12 @@ func (s *System) checkUpload(ctx context.Context, t *transfer.State) error {
 	if err := s.spool.CheckUpload(ctx, &t.Spec); err != nil {
 		return err
 	}
-	return requests.CheckNew(ctx, s.setRequests, &t.Spec)
+	return sets.CheckNew(ctx, s.setRequests, &t.Spec)
 }
 
 // Spool keeps content that is to be sent, and returns its URL and its length in bytes. A
 // transfer that names it as its source and says that it was spooled removes it when it has
-// completed or was canceled, else with itself. See [spool.Store.Keep].
+// completed or was canceled, else with itself. See [places.Spool.Keep].
 func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	return s.spool.Keep(ctx, r)
 }
@@ -334,7 +329,7 @@ func (s *System) checkFree(ctx context.Context, t *transfer.State) error {
 func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
 	switch ev := ev.(type) {
 	case transfer.Purge:
-		if err := requests.CheckPurge(ctx, s.setRequests, id); err != nil {
+		if err := sets.CheckPurge(ctx, s.setRequests, id); err != nil {
 			return nil, err
 		}
 	case transfer.Update:
@@ -377,7 +372,7 @@ func (s *System) awaitRecords(ctx context.Context, q Query) error {
 	if s.cfg.Ended == nil {
 		return nil
 	}
-	_, err := s.ask(ctx, s.registry, &registry.AwaitRecords{Query: q})
+	_, err := s.ask(ctx, s.registry, &shard.AwaitRecords{Query: q})
 	return err
 }
 

@@ -10,8 +10,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/actorstest"
+	"godwit/actors/internal/watch"
 	"godwit/actors/record"
-	"godwit/actors/watch"
 	"godwit/storage/backend/webtest"
 	"godwit/transfer"
 	"godwit/transfer/content"

@@ -5,11 +5,11 @@ import (
 	"io"
 	"time"
 
-	"godwit/actors/listing"
-	"godwit/actors/message"
-	"godwit/actors/places"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/watch"
 	"godwit/actors/record"
-	"godwit/actors/watch"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
@@ -58,10 +58,10 @@ const watchedPage = 100
 
 // pages returns a function that reads all transfers, page by page.
 func (s *System) pages() func(context.Context) ([]*record.Snapshot, error) {
-	next := &listing.Cursor{}
+	next := &index.Cursor{}
 	return func(ctx context.Context) ([]*record.Snapshot, error) {
 		for next != nil {
-			page, err := s.List(ctx, listing.Query{After: *next, Limit: watchedPage})
+			page, err := s.List(ctx, index.Query{After: *next, Limit: watchedPage})
 			if err != nil {
 				return nil, err
 			}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"godwit/actors/message"
+	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )

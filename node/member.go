@@ -15,7 +15,6 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"godwit/actors"
-	"godwit/actors/lease"
 	"godwit/actors/record"
 	"godwit/cluster"
 	"godwit/cluster/placement"
@@ -48,7 +47,7 @@ type member struct {
 	system     atomic.Pointer[actors.System]
 
 	mu   sync.Mutex
-	self lease.Self
+	self actors.Self
 	// admitted: the node holds its lease and can be given work. held: it has come
 	// back and is given nothing yet; leaving: it is about to end.
 	admitted, held, leaving bool
@@ -140,7 +139,7 @@ func (m *member) Loads() map[string]placement.Load {
 }
 
 // became takes in who the node is now. It does not wait.
-func (m *member) became(self lease.Self) {
+func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
 	m.held = self.UncleanStart
@@ -173,7 +172,7 @@ func (m *member) meta() cluster.Meta {
 
 // join joins the cluster and makes sure that the node belongs to it. It has no
 // lease yet: what is refused here has disturbed nobody.
-func (m *member) join(ctx context.Context, clusterID string, self lease.Self) error {
+func (m *member) join(ctx context.Context, clusterID string, self actors.Self) error {
 	m.clusterID, m.self = clusterID, self
 	cfg := &m.node.cfg
 	var err error

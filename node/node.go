@@ -17,8 +17,6 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"godwit/actors"
-	"godwit/actors/bandwidth"
-	"godwit/actors/lease"
 	"godwit/actors/record"
 	"godwit/cluster"
 	"godwit/internal/network"
@@ -72,7 +70,7 @@ type Node struct {
 	backends    *backend.Resolver
 	webhooks    *webhook.Client
 	taskActions taskActions
-	links       *bandwidth.Links
+	links       *actors.Links
 	// callers are the commands that share the node; nil for a service.
 	callers *callers.Registry
 	remotes *remotes.Registry
@@ -131,7 +129,7 @@ func New(cfg config.Config) (*Node, error) {
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
 		cfg: cfg, role: r, readiness: newReadiness(), closing: make(chan struct{}),
-		metrics: metrics.New(cfg.Version), links: bandwidth.New(),
+		metrics: metrics.New(cfg.Version), links: actors.NewLinks(),
 	}
 	limits, err := cfg.Limits()
 	if err != nil {
@@ -386,13 +384,13 @@ func (n *Node) startActors(ctx context.Context, cfg actors.Config) (system *acto
 func (n *Node) startMember(ctx context.Context, cfg actors.Config, clusterID string) (*actors.System, error) {
 	var epoch uint64
 	err := n.awaitStore(ctx, func() (err error) {
-		if epoch, err = lease.NextEpoch(ctx, cfg.Records, cfg.Node); err != nil {
+		if epoch, err = actors.NextEpoch(ctx, cfg.Records, cfg.Node); err != nil {
 			return record.StoreError(err)
 		}
 		return nil
 	})
 	if err == nil {
-		err = n.member.join(ctx, clusterID, lease.Self{Incarnation: cfg.Incarnation, Epoch: epoch})
+		err = n.member.join(ctx, clusterID, actors.Self{Incarnation: cfg.Incarnation, Epoch: epoch})
 	}
 	var system *actors.System
 	if err == nil {

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"godwit/actors/retry"
+	"godwit/internal/retry"
 	"godwit/panics"
 	"godwit/storage"
 )

@@ -174,8 +174,8 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 	}
 }
 
-// DecodeState is the inverse of encodeState, but for Traits.
-func DecodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
+// decodeState is the inverse of encodeState, but for Traits.
+func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
 	s := &transfer.State{
 		Spec:  decodeSpec(b.GetSpec(), secret),
 		Phase: transfer.Phase(b.Phase), Nonce: b.Nonce,

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"godwit/actors/retry"
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/transfer/errcode"
 )
@@ -138,7 +138,7 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	case err != nil:
 		return nil, readError(TransferKey(id), err)
 	}
-	r, err := ParseTransfer(rec, w.Sealer)
+	r, err := parseTransfer(rec, w.Sealer)
 	if err != nil {
 		return nil, Quarantined(id, err)
 	}

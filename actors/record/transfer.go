@@ -138,8 +138,8 @@ func NewTransfer(id string) *Transfer {
 	return &Transfer{stored: stored{Key: TransferKey(id), Envelope: &recordpb.Envelope{}}, Body: &recordpb.Transfer{}}
 }
 
-// ParseTransfer checks and decodes a record. Its error has no content of the record.
-func ParseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
+// parseTransfer checks and decodes a record. Its error has no content of the record.
+func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 	r := NewTransfer(IDOfKey(rec.Key))
 	r.Key = rec.Key
 	body, err := r.open(rec)
@@ -201,7 +201,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 }
 
 // State returns the recorded transfer, without Traits.
-func (r *Transfer) State() *transfer.State { return DecodeState(r.Body, r.Secret) }
+func (r *Transfer) State() *transfer.State { return decodeState(r.Body, r.Secret) }
 
 // Snapshot returns the recorded transfer as a snapshot.
 func (r *Transfer) Snapshot() *Snapshot {

@@ -177,7 +177,7 @@ func TestStateRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			read, err := ParseTransfer(storage.Record{Key: TransferKey("a"), Body: raw, Version: "v"}, testSealer{})
+			read, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw, Version: "v"}, testSealer{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -226,7 +226,7 @@ func TestRecordsHideSecrets(t *testing.T) {
 		t.Errorf("a secret is in the record: %q", raw)
 	}
 	moved := storage.Record{Key: TransferKey("b"), Body: raw}
-	if _, err := ParseTransfer(moved, testSealer{}); err == nil {
+	if _, err := parseTransfer(moved, testSealer{}); err == nil {
 		t.Error("a record was read under another key")
 	}
 }
@@ -264,7 +264,7 @@ func FuzzParseRecord(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte("canary"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		rec, err := ParseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{})
+		rec, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{})
 		if err != nil {
 			if strings.Contains(err.Error(), "canary") {
 				t.Errorf("the error tells what is in the record: %v", err)
@@ -295,7 +295,7 @@ func TestImpossiblePlans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rec, err := ParseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{})
+		rec, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -308,7 +308,7 @@ func TestImpossiblePlans(t *testing.T) {
 		if raw, err = proto.Marshal(env); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ParseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{}); err == nil {
+		if _, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw}, testSealer{}); err == nil {
 			t.Errorf("%s: the record is taken", name)
 		}
 	}

@@ -90,7 +90,7 @@ func TestEveryFieldIsRecorded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		read, err := ParseTransfer(storage.Record{Key: TransferKey("a"), Body: raw, Version: "v"}, testSealer{})
+		read, err := parseTransfer(storage.Record{Key: TransferKey("a"), Body: raw, Version: "v"}, testSealer{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,7 +36,7 @@ func DecodeNew(t *recordpb.Transfer, sealer Sealer) (transfer.State, error) {
 	if err != nil {
 		return transfer.State{}, err
 	}
-	return *DecodeState(t, secret), nil
+	return *decodeState(t, secret), nil
 }
 
 func sealSecret(secret *recordpb.Secret, id string, sealer Sealer) ([]byte, error) {
@@ -216,7 +216,7 @@ func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 	}
 	secret.Source, secret.Mirrors, secret.ResolverUrl = w.GetSource(), w.GetMirrors(), w.GetResolver()
 	out := &Snapshot{
-		State: *DecodeState(w.GetTransfer(), secret),
+		State: *decodeState(w.GetTransfer(), secret),
 		Node:  w.GetNode(), Epoch: w.GetEpoch(), Sequence: w.GetSequence(), ETag: w.GetEtag(), InFlight: w.GetInFlight(), OnWire: w.GetOnWire(),
 	}
 	for i, r := range w.GetRanges() {

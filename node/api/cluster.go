@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/actors/bandwidth"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -28,8 +27,8 @@ type Cluster interface {
 	Cordon(ctx context.Context, name string, cordoned bool) (actors.NodeStatus, error)
 	// Links are the network links of this node. OpenLink opens one for everybody, on behalf
 	// of somebody; link.not_found if this node does not have it.
-	Links() []bandwidth.Status
-	OpenLink(ctx context.Context, name string, d time.Duration, by string) (bandwidth.Status, error)
+	Links() []actors.LinkStatus
+	OpenLink(ctx context.Context, name string, d time.Duration, by string) (actors.LinkStatus, error)
 }
 
 var _ godwitv1connect.ClusterServiceHandler = (*service)(nil)

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"godwit/actors/watch"
+	"godwit/actors"
 	"godwit/node/gate"
 	"godwit/node/reader"
 	"godwit/transfer"
@@ -33,13 +33,13 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	open := func(offset int64) (io.ReadCloser, error) {
-		return s.engine.Read(ctx, id, watch.ReadOptions{Offset: offset, Tag: content.Tag, PausedTimeout: timeout})
+		return s.engine.Read(ctx, id, actors.ReadOptions{Offset: offset, Tag: content.Tag, PausedTimeout: timeout})
 	}
 	reader.Serve(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
 }
 
 // describe checks a request and finds out what the content is.
-func (s *service) describe(ctx context.Context, r *http.Request, id string) (c watch.Content, timeout time.Duration, err error) {
+func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
 	if e := request.CheckID(id); e != nil {
 		return c, 0, e
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"godwit/actors/watch"
+	"godwit/actors"
 	"godwit/node/gate"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -22,7 +22,7 @@ func contentAPI(t *testing.T) *testAPI {
 	t.Helper()
 	a := startAPI(t, nil)
 	a.engine.result = bytes.Repeat([]byte("0123456789"), 100)
-	a.engine.content = watch.Content{Tag: "1-ab", Size: 1000, Name: "größe\r\n.html", Type: "text/html; charset=utf-8"}
+	a.engine.content = actors.Content{Tag: "1-ab", Size: 1000, Name: "größe\r\n.html", Type: "text/html; charset=utf-8"}
 	return a
 }
 
@@ -157,7 +157,7 @@ func TestLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := startAPI(t, func(c *Config) { c.Tokens = tokens })
-	a.engine.result, a.engine.content = []byte("0123456789"), watch.Content{Tag: "1-ab", Size: 10, Name: "f"}
+	a.engine.result, a.engine.content = []byte("0123456789"), actors.Content{Tag: "1-ab", Size: 10, Name: "f"}
 	token := []string{"Authorization", "Bearer a token of sixteen or more"}
 	for _, id := range []string{"t1", "t2"} {
 		if status, body := a.post(t, "CreateTransfer", strings.Replace(goodTransfer, `"t1"`, `"`+id+`"`, 1), token...); status != http.StatusOK {

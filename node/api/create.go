@@ -10,8 +10,8 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/actors/tracing"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -60,7 +60,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 		return nil, e
 	}
 	if s.traces {
-		spec.Traceparent = tracing.Normalize(header.Get("Traceparent"))
+		spec.Traceparent = actors.NormalizeTraceparent(header.Get("Traceparent"))
 	}
 	if spec.ID == "" {
 		spec.ID = s.engine.NewID(ctx)

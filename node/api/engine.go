@@ -7,7 +7,6 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/actors/watch"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
@@ -37,9 +36,9 @@ type Engine interface {
 	// Explain adds sentences about why the transfer does not run.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe says what the content of a download is. It waits for the source's answer.
-	Describe(ctx context.Context, id string, patience time.Duration) (watch.Content, error)
+	Describe(ctx context.Context, id string, patience time.Duration) (actors.Content, error)
 	// Read streams the result, following the writer to its end.
-	Read(ctx context.Context, id string, r watch.ReadOptions) (io.ReadCloser, error)
+	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
 	// Watch follows the transfers named, or all, until it is closed.
 	Watch(ids []string) Watch
 }

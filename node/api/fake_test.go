@@ -15,7 +15,6 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/actors/watch"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -32,7 +31,7 @@ type fakeEngine struct {
 	result  []byte
 	// breaks is what results break off with after their last byte, nil for nothing.
 	breaks  error
-	content watch.Content
+	content actors.Content
 	// err, when set, is what every call fails with.
 	err error
 	// creates counts the calls of Create.
@@ -162,7 +161,7 @@ func (f *fakeEngine) Explain(ctx context.Context, id string) (*record.Snapshot, 
 	return snap, []string{"It waits for a slot."}, err
 }
 
-func (f *fakeEngine) Read(_ context.Context, id string, r watch.ReadOptions) (io.ReadCloser, error) {
+func (f *fakeEngine) Read(_ context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error) {
 	if r.Offset > int64(len(f.result)) {
 		return nil, &errcode.Error{Code: errcode.NoResult, Op: "read", Subject: id}
 	}
@@ -174,7 +173,7 @@ type brokenOff struct{ err error }
 
 func (b *brokenOff) Read([]byte) (int, error) { return 0, cmp.Or(b.err, io.EOF) }
 
-func (f *fakeEngine) Describe(context.Context, string, time.Duration) (watch.Content, error) {
+func (f *fakeEngine) Describe(context.Context, string, time.Duration) (actors.Content, error) {
 	return f.content, f.err
 }
 

@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
-	"godwit/actors/catalog"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -91,12 +90,12 @@ func searchText(text string) string {
 }
 
 // orders are by the names of fields, as in JSON without regard to case.
-var orders = map[string]catalog.Order{
-	"": catalog.ByCreation, "createtime": catalog.ByCreation, "finishtime": catalog.ByEnd, "size": catalog.BySize, "id": catalog.ByID,
+var orders = map[string]actors.Order{
+	"": actors.ByCreation, "createtime": actors.ByCreation, "finishtime": actors.ByEnd, "size": actors.BySize, "id": actors.ByID,
 }
 
 // order is how a list is to be ordered.
-func order(req *pb.ListTransfersRequest) (by catalog.Order, descending bool, _ *errcode.Error) {
+func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *errcode.Error) {
 	name, descending := strings.CutSuffix(strings.TrimSpace(req.GetOrderBy()), " desc")
 	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]
 	switch {

@@ -6,21 +6,21 @@ import (
 	"testing"
 	"time"
 
-	"godwit/actors/bandwidth"
+	"godwit/actors"
 	"godwit/transfer/errcode"
 	"godwit/transfer/link"
 )
 
-func (c *fakeCluster) Links() []bandwidth.Status {
-	return []bandwidth.Status{{
+func (c *fakeCluster) Links() []actors.LinkStatus {
+	return []actors.LinkStatus{{
 		Link: &link.Link{Name: "lte", Class: link.Metered, Budget: link.Budget{Bytes: 100}, Price: 0.5},
 		Now:  link.Rates{Down: 0, Up: link.Unlimited}, Used: 7, Start: time.Unix(0, 0), End: time.Unix(3600, 0),
 	}}
 }
 
-func (c *fakeCluster) OpenLink(_ context.Context, name string, d time.Duration, by string) (bandwidth.Status, error) {
+func (c *fakeCluster) OpenLink(_ context.Context, name string, d time.Duration, by string) (actors.LinkStatus, error) {
 	if name != "lte" {
-		return bandwidth.Status{}, &errcode.Error{Code: errcode.LinkNotFound, Message: "there is none"}
+		return actors.LinkStatus{}, &errcode.Error{Code: errcode.LinkNotFound, Message: "there is none"}
 	}
 	found := c.Links()[0]
 	found.Openings = []link.Opening{{At: time.Unix(0, 0), Until: time.Unix(0, 0).Add(d), By: by}}

@@ -7,7 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"godwit/actors/watch"
+	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
@@ -28,7 +28,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 			Message: "an offset is 0 or more bytes",
 		}
 	}
-	body, err := s.engine.Read(ctx, req.Msg.GetId(), watch.ReadOptions{Offset: req.Msg.GetOffset(), PausedTimeout: watch.NoTimeout})
+	body, err := s.engine.Read(ctx, req.Msg.GetId(), actors.ReadOptions{Offset: req.Msg.GetOffset(), PausedTimeout: actors.NoTimeout})
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package callers
 import (
 	"context"
 
-	"godwit/actors/places"
+	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/node/api"
 	"godwit/transfer"
@@ -43,7 +43,7 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {
-		if places.Uses(spec, locator.Scheme.HasBuckets) || usesSSH(spec) {
+		if actors.Uses(spec, locator.Scheme.HasBuckets) || usesSSH(spec) {
 			return errcode.Errorf(errcode.State, "%s", OtherVersion)
 		}
 		return do()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"godwit/actors/places"
+	"godwit/actors"
 	"godwit/storage/backend"
 	"godwit/transfer/request"
 )
@@ -116,7 +116,7 @@ func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, f
 func (r *Registry) isAttached(c *caller) bool { return r.attached[c.id] == c }
 
 func (c *caller) namesOtherServer(spec *request.Spec) bool {
-	return places.IsOtherServer(spec.Site, places.Stores{Backends: c.backends}.SiteOf(spec))
+	return actors.IsOtherServer(spec.Site, actors.Stores{Backends: c.backends}.SiteOf(spec))
 }
 
 // assign records that a command works on a transfer. Unless first is set, commands that already work

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"godwit/actors"
 	"godwit/actors/actorstest"
-	"godwit/actors/places"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/transfer/request"
@@ -37,7 +37,7 @@ func TestWhoseSettingsATransferGets(t *testing.T) {
 	want := func(when, name string) {
 		t.Helper()
 		stores, found := r.OfTransfer(spec)
-		if got := (places.Stores{Backends: stores}).At("file:///").(named).name; got != name || found != (name != "nobody") {
+		if got := (actors.Stores{Backends: stores}).At("file:///").(named).name; got != name || found != (name != "nobody") {
 			t.Errorf("%s: %s, %v, want %s", when, got, found, name)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"godwit/actors/places"
+	"godwit/actors"
 	"godwit/storage/s3/aws"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"
@@ -54,7 +54,7 @@ type Secrets struct {
 // fingerprint returns the hashes of the settings that concern a transfer.
 func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	var identities []any
-	if places.Uses(spec, locator.Scheme.HasBuckets) {
+	if actors.Uses(spec, locator.Scheme.HasBuckets) {
 		identities = append(identities, s.AWS.Identity)
 	}
 	if usesSSH(spec) {
@@ -69,7 +69,7 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 
 func usesSSH(spec *request.Spec) bool {
 	overSSH := func(s locator.Scheme) bool { return s.SSH }
-	return places.Uses(spec, overSSH) || slices.ContainsFunc(spec.Mirrors, locator.Where(overSSH))
+	return actors.Uses(spec, overSSH) || slices.ContainsFunc(spec.Mirrors, locator.Where(overSSH))
 }
 
 func hash(values ...any) string {

@@ -8,7 +8,7 @@ import (
 	"time"
 	_ "time/tzdata" // time zones where the system has none
 
-	"godwit/actors/bandwidth"
+	"godwit/actors"
 	"godwit/transfer/link"
 	"godwit/transfer/request"
 )
@@ -43,8 +43,8 @@ func (c *Config) checkLinks() error {
 }
 
 // Limits returns the bandwidth limits of the node.
-func (c *Config) Limits() (bandwidth.Config, error) {
-	var out bandwidth.Config
+func (c *Config) Limits() (actors.LinksConfig, error) {
+	var out actors.LinksConfig
 	if c.LimitRate != "" {
 		table, err := link.ParseTimetable(c.LimitRate)
 		if err != nil {

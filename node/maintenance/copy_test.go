@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/lease"
+	"godwit/actors"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -57,7 +57,7 @@ func TestCopyComesBack(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		before, after := content(t, w.records), content(t, target)
-		delete(before, lease.Prefix+"n1")
+		delete(before, actors.LeasePrefix+"n1")
 		delete(before, probePrefix+"x")
 		if len(after) != len(before) || summary.Records != int64(len(before)) {
 			t.Fatalf("seed %d: %d records of %d, the summary says %d", seed, len(after), len(before), summary.Records)
@@ -232,7 +232,7 @@ type leaseRenewingStore struct{ storage.RecordStore }
 
 func (r leaseRenewingStore) Get(ctx context.Context, key string) (storage.Record, error) {
 	rec, err := r.RecordStore.Get(ctx, key)
-	if key == lease.Prefix+"n1" && err == nil {
+	if key == actors.LeasePrefix+"n1" && err == nil {
 		lease := &recordpb.Lease{}
 		_ = proto.Unmarshal(rec.Body, lease)
 		lease.Renewals++
@@ -266,7 +266,7 @@ func (s idleNodeStore) Get(ctx context.Context, key string) (storage.Record, err
 func TestImportNoticesAnIdleNode(t *testing.T) {
 	w := newTestStore(t)
 	text, _ := export(t, w.records)
-	w.raw(lease.Prefix+"n1", marshal(t, &recordpb.Lease{Node: "n1", Incarnation: "i1", Idle: true}))
+	w.raw(actors.LeasePrefix+"n1", marshal(t, &recordpb.Lease{Node: "n1", Incarnation: "i1", Idle: true}))
 	if err := importInto(t, idleNodeStore{w.records}, text, true); !errors.Is(err, ErrInUse) {
 		t.Errorf("%v", err)
 	}
@@ -353,7 +353,7 @@ type joiningNodeStore struct{ storage.RecordStore }
 func (j joiningNodeStore) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
 	if parseKey(key).kind == kindTransfer {
 		body, _ := proto.Marshal(&recordpb.Lease{Node: "n1", Incarnation: "i1"})
-		_, _ = j.RecordStore.Create(ctx, lease.Prefix+"n1", body)
+		_, _ = j.RecordStore.Create(ctx, actors.LeasePrefix+"n1", body)
 	}
 	return j.RecordStore.Create(ctx, key, body)
 }

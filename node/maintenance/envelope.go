@@ -6,8 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/lease"
-	"godwit/actors/ownership"
+	"godwit/actors"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -48,9 +47,9 @@ func parseKey(key string) keyInfo {
 	switch {
 	case key == record.ClusterKey:
 		return keyInfo{kind: kindCluster}
-	case strings.HasPrefix(key, lease.Prefix):
-		return keyInfo{kind: kindLease, id: strings.TrimPrefix(key, lease.Prefix)}
-	case key == ownership.Key, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix):
+	case strings.HasPrefix(key, actors.LeasePrefix):
+		return keyInfo{kind: kindLease, id: strings.TrimPrefix(key, actors.LeasePrefix)}
+	case key == actors.OwnersKey, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix):
 		return keyInfo{kind: kindProbe}
 	case strings.HasPrefix(key, record.MemberPrefix):
 		return keyInfo{kind: kindMember}

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/lease"
+	"godwit/actors"
 	"godwit/actors/record"
 	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
@@ -147,7 +147,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 // unlock lets nodes start, unless one has read the cluster record before it was locked and has
 // started.
 func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
-	err := eachKey(ctx, records, lease.Prefix, func(page []string) error {
+	err := eachKey(ctx, records, actors.LeasePrefix, func(page []string) error {
 		if len(page) > 0 {
 			return fmt.Errorf("%w: node %s was started meanwhile", ErrInUse, parseKey(page[0]).id)
 		}

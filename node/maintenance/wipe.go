@@ -8,8 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"godwit/actors/lease"
-	"godwit/actors/ownership"
+	"godwit/actors"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -74,7 +73,7 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 	}
 	for key, version := range after {
 		if before[key] != version {
-			return fmt.Errorf("%w: node %s runs; stop it", ErrInUse, strings.TrimPrefix(key, lease.Prefix))
+			return fmt.Errorf("%w: node %s runs; stop it", ErrInUse, strings.TrimPrefix(key, actors.LeasePrefix))
 		}
 	}
 	return nil
@@ -82,12 +81,12 @@ func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Dur
 
 // wakeLeases makes running nodes with idle leases renew them.
 func wakeLeases(ctx context.Context, records storage.RecordStore) error {
-	return eachRecord(ctx, records, lease.Prefix, func(string) bool { return true }, func(one stored) error {
+	return eachRecord(ctx, records, actors.LeasePrefix, func(string) bool { return true }, func(one stored) error {
 		lease := &recordpb.Lease{}
 		if readable := one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil; !readable || !lease.GetIdle() || lease.GetReleased() {
 			return nil
 		}
-		body, err := proto.Marshal(ownership.Woken(lease))
+		body, err := proto.Marshal(actors.WokenLease(lease))
 		if err == nil {
 			_, err = records.CompareAndSwap(ctx, one.Key, body, one.Version)
 		}
@@ -102,7 +101,7 @@ func wakeLeases(ctx context.Context, records storage.RecordStore) error {
 func heldLeases(ctx context.Context, records storage.RecordStore) (map[string]storage.Version, error) {
 	held := map[string]storage.Version{}
 	all := func(string) bool { return true }
-	err := eachRecord(ctx, records, lease.Prefix, all, func(one stored) error {
+	err := eachRecord(ctx, records, actors.LeasePrefix, all, func(one stored) error {
 		lease := &recordpb.Lease{}
 		if one.readErr == nil && proto.Unmarshal(one.Body, lease) == nil && !lease.GetReleased() {
 			held[one.Key] = one.Version

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 
-	"godwit/actors/lease"
+	"godwit/actors"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
@@ -64,7 +64,7 @@ func (w *testStore) put(kind, id string, m proto.Message) {
 
 func (w *testStore) lease(node string, released bool) {
 	w.t.Helper()
-	w.raw(lease.Prefix+node, marshal(w.t, &recordpb.Lease{Node: node, Incarnation: "i1", Released: released}))
+	w.raw(actors.LeasePrefix+node, marshal(w.t, &recordpb.Lease{Node: node, Incarnation: "i1", Released: released}))
 }
 
 // content returns all records of a store.

@@ -12,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"godwit/actors"
-	"godwit/actors/job"
 	"godwit/cluster"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage"
@@ -225,7 +224,7 @@ func (m *Meter) Waited(priority request.Priority, d time.Duration) {
 }
 
 // Ended implements [actors.Meter].
-func (m *Meter) Ended(e job.End) {
+func (m *Meter) Ended(e actors.End) {
 	m.ended.WithLabelValues(string(e.Phase), string(e.Direction)).Inc()
 	switch {
 	case e.Phase == transfer.PhaseCompleted:

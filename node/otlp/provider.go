@@ -16,7 +16,7 @@ import (
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"godwit/actors/tracing"
+	"godwit/actors"
 )
 
 // flushTimeout is how long the end of a process may wait for a collector.
@@ -53,7 +53,7 @@ func Open(node, version string, logger *slog.Logger) *Provider {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	e := &exporter{settings: settings, client: client, logger: logger, closing: make(chan struct{}), ctx: ctx}
-	provider := sdk.NewTracerProvider(sdk.WithBatcher(otlptrace.NewUnstarted(e)), sdk.WithResource(described), sdk.WithIDGenerator(tracing.IDs{}))
+	provider := sdk.NewTracerProvider(sdk.WithBatcher(otlptrace.NewUnstarted(e)), sdk.WithResource(described), sdk.WithIDGenerator(actors.SpanIDs{}))
 	return &Provider{sdk: provider, exporter: e, version: version, stop: stop}
 }
 

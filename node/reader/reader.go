@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"godwit/actors/watch"
+	"godwit/actors"
 	"godwit/transfer/errcode"
 )
 
 // Serve answers GET and HEAD with content, or ranges of it, which open reads from an
 // offset on. Refuse answers in its place where it cannot be read from the beginning;
 // content that breaks off later breaks the connection.
-func Serve(w http.ResponseWriter, r *http.Request, content watch.Content, open func(offset int64) (io.ReadCloser, error), refuse func(error)) {
+func Serve(w http.ResponseWriter, r *http.Request, content actors.Content, open func(offset int64) (io.ReadCloser, error), refuse func(error)) {
 	header := w.Header()
 	header.Set("ETag", `"`+content.Tag+`"`)
 	header.Set("Content-Type", mediaType(content.Type))

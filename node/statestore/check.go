@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
-	"godwit/actors/retry"
+	"godwit/internal/retry"
 	"godwit/storage"
 	"godwit/storage/s3/answers"
 	"godwit/transfer/errcode"

@@ -2,7 +2,6 @@ package translate
 
 import (
 	"godwit/actors"
-	"godwit/actors/bandwidth"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/link"
 )
@@ -30,7 +29,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 }
 
 // ToLink shows a network link to users.
-func ToLink(l bandwidth.Status) *pb.Link {
+func ToLink(l actors.LinkStatus) *pb.Link {
 	m := &pb.Link{Name: l.Name, Class: string(l.Class), Hosts: l.Hosts, Price: l.Price, DownRate: limit(l.Now.Down), UpRate: limit(l.Now.Up)}
 	if l.Budget.Limited() {
 		m.Budget = &pb.LinkBudget{Bytes: l.Budget.Bytes, UsedBytes: l.Used, StartTime: moment(l.Start), EndTime: moment(l.End)}

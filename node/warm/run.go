@@ -16,8 +16,8 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
-	"godwit/actors/retry"
 	"godwit/internal/manifest"
+	"godwit/internal/retry"
 	"godwit/panics"
 	"godwit/storage/backend"
 	"godwit/transfer"

@@ -47,10 +47,14 @@ func TestRcloneSections(t *testing.T) {
 		options, note string
 		want          *pb.Remote
 	}{
-		{"type=s3|provider=AWS|region=eu-west-1|access_key_id=id|secret_access_key=CANARY|acl=private|storage_class=GLACIER", "ignored options: storage_class",
-			&pb.Remote{Url: "s3://", S3: &pb.S3Settings{Endpoint: "https://s3.amazonaws.com", Region: "eu-west-1"}, Secret: accessKey}},
-		{"type=s3|provider=Minio|endpoint=http://h:9000|force_path_style=false|server_side_encryption=AES256", "read-only",
-			&pb.Remote{Url: "s3://", ReadOnly: true, S3: &pb.S3Settings{Endpoint: "http://h:9000", Unsigned: true, Addressing: "virtual"}}},
+		{
+			"type=s3|provider=AWS|region=eu-west-1|access_key_id=id|secret_access_key=CANARY|acl=private|storage_class=GLACIER", "ignored options: storage_class",
+			&pb.Remote{Url: "s3://", S3: &pb.S3Settings{Endpoint: "https://s3.amazonaws.com", Region: "eu-west-1"}, Secret: accessKey},
+		},
+		{
+			"type=s3|provider=Minio|endpoint=http://h:9000|force_path_style=false|server_side_encryption=AES256", "read-only",
+			&pb.Remote{Url: "s3://", ReadOnly: true, S3: &pb.S3Settings{Endpoint: "http://h:9000", Unsigned: true, Addressing: "virtual"}},
+		},
 		{"type=s3|env_auth=true|profile=work", "AWS settings", &pb.Remote{Url: "s3://", S3: &pb.S3Settings{Profile: "work"}}},
 		{"type=s3|provider=Wasabi", "no endpoint", nil},
 		{"type=s3|sse_customer_key=CANARY", "sse_customer_key", nil},

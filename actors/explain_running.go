@@ -1,0 +1,81 @@
+package actors
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"godwit/actors/internal/fetch"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// explainRunning is how a transfer does that runs.
+type explainRunning struct {
+	fetch.BottleneckReport
+	// Host is that of the server.
+	Host string
+	// InFlight is the number of bytes that are neither stored nor still to be moved.
+	InFlight int64
+}
+
+// sentences say how fast the transfer is, and what limits it.
+func (r explainRunning) sentences(s *transfer.State) []string {
+	upload, status := s.Spec.Direction == request.Upload, "it is running"
+	if upload {
+		status = sending(s)
+	}
+	if r.Leader != "" {
+		return []string{status + ": it copies what transfer " + r.Leader + " downloads from the same URL, and waits for that"}
+	}
+	if r.Limit == fetch.LimitUnknown {
+		return []string{status}
+	}
+	limit := "it is limited by " + r.limit(s)
+	if upload {
+		return []string{status, "it sends " + r.speed(s), limit}
+	}
+	return []string{status + ": " + r.speed(s), limit}
+}
+
+func (r explainRunning) speed(s *transfer.State) string {
+	text := humanize.IBytes(uint64(max(r.PerSecond, 0))) + "/s over " + connections(r.Connections)
+	left := s.Size() - s.Done() - r.InFlight
+	if s.Size() < 0 || left <= 0 || r.PerSecond <= 0 {
+		return text
+	}
+	const year = 365 * 24 * 60 * 60
+	seconds := min(left/r.PerSecond+1, year)
+	return text + ", about " + (time.Duration(seconds) * time.Second).String() + " left"
+}
+
+func connections(n int) string {
+	if n == 1 {
+		return "1 connection"
+	}
+	return fmt.Sprintf("%d connections", n)
+}
+
+// limit names what limits the transfer, and what can be done about it.
+func (r explainRunning) limit(s *transfer.State) string {
+	upload := s.Spec.Direction == request.Upload
+	server := "the server " + r.Host + " or the way to it"
+	switch {
+	case r.Limit == fetch.Rate:
+		return "its own rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
+	case r.Limit == fetch.Link && r.Link == "":
+		return "the rate limit of its node, which all transfers there share"
+	case r.Limit == fetch.Link:
+		return "the link " + r.Link + ", which other transfers may use too (godwit link ls)"
+	case r.Limit == fetch.Connections && s.MaxConnections() > 0 && r.Connections >= s.MaxConnections():
+		return server + "; more connections may help (--connections)"
+	case r.Limit == fetch.Connections:
+		return "the number of connections to " + r.Host + ", which all transfers share"
+	case (r.Limit == fetch.Source) != upload:
+		return server
+	case upload:
+		return "the disk or store that it reads from"
+	}
+	return "the disk or store that it writes to"
+}

@@ -1,0 +1,116 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"godwit/transfer/link"
+)
+
+// LinkStore has the state of links that all nodes share.
+type LinkStore interface {
+	// ChangeLink changes the state of a link and returns the new one. Change may be called several
+	// times; it returns false if there is nothing to write.
+	ChangeLink(ctx context.Context, name string, change func(link.Shared) (link.Shared, bool)) (link.Shared, error)
+}
+
+const (
+	// syncInterval is how often a node reads the changes of others.
+	syncInterval = 5 * time.Second
+	// storeTimeout is the timeout of one change.
+	storeTimeout = 3 * time.Second
+	// retryDelay is the delay after an error of the store.
+	retryDelay = time.Second
+)
+
+// SyncAccounts updates the accounts of all links until ctx ends.
+func (l *Links) SyncAccounts(ctx context.Context, store LinkStore, log *slog.Logger) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	clock := l.readClocks()
+	for {
+		select {
+		case <-timer.C:
+		case <-l.syncNow:
+		case <-ctx.Done():
+			return
+		}
+		wait := syncInterval
+		if err := l.syncAll(ctx, store, false); err != nil && ctx.Err() == nil {
+			log.WarnContext(ctx, "budgets of links not updated yet", slog.Any("error", err))
+			wait = retryDelay
+		}
+		timer.Reset(wait)
+		clock = l.checkClock(clock)
+	}
+}
+
+// Release returns unused bytes to the budgets when nothing will be moved any more.
+func (l *Links) Release(ctx context.Context, store LinkStore) error {
+	return l.syncAll(ctx, store, true)
+}
+
+// syncAll updates all accounts.
+func (l *Links) syncAll(ctx context.Context, store LinkStore, last bool) error {
+	now := l.current.Load()
+	if now == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	var failures []error
+	for _, pipe := range now.byName {
+		changed, err := pipe.syncAccount(ctx, store, last)
+		failures = append(failures, err)
+		if changed {
+			l.Recheck()
+		}
+	}
+	return errors.Join(failures...)
+}
+
+func (p *linkState) syncAccount(ctx context.Context, store LinkStore, last bool) (changed bool, err error) {
+	start, _ := p.Budget.Bounds(p.now().In(p.Location))
+	var taken int64
+	shared, err := store.ChangeLink(ctx, p.Name, func(s link.Shared) (link.Shared, bool) {
+		taken = 0
+		if p.Budget.Limited() {
+			taken = p.account.adjustment(p.Budget, start, s.Usage.Bytes(start), last)
+		}
+		if taken != 0 {
+			s.Usage = s.Usage.Add(start, taken)
+		}
+		return s, taken != 0
+	})
+	if err != nil {
+		return false, err
+	}
+	return p.account.update(taken, shared), nil
+}
+
+// clockReading is a reading of the wall clock and of the monotonic clock.
+type clockReading struct{ wall, monotonic time.Time }
+
+func (l *Links) readClocks() clockReading { return clockReading{l.Now().Round(0), time.Now()} }
+
+// checkClock makes all transfers check their links again if the wall clock was changed since the
+// last reading, or the machine was suspended: their timers do not notice that.
+func (l *Links) checkClock(since clockReading) clockReading {
+	now := l.readClocks()
+	if shift := now.wall.Sub(since.wall) - now.monotonic.Sub(since.monotonic); shift.Abs() > time.Second {
+		l.Recheck()
+	}
+	return now
+}
+
+// Open opens a link on all nodes.
+func (l *Links) Open(ctx context.Context, store LinkStore, name string, o link.Opening) error {
+	shared, err := store.ChangeLink(ctx, name, func(s link.Shared) (link.Shared, bool) { return s.Opened(o), true })
+	if now := l.current.Load(); err == nil && now != nil && now.byName[name] != nil {
+		now.byName[name].account.update(0, shared)
+		l.Recheck()
+	}
+	return err
+}

@@ -1,0 +1,146 @@
+package admission
+
+import (
+	"net"
+	"sync/atomic"
+	"time"
+
+	"godwit/transfer/link"
+	"godwit/transfer/request"
+)
+
+// LinksConfig has the limits for the transfers of a node.
+type LinksConfig struct {
+	// Node limits all transfers together, whatever links they use; nil for no limit.
+	Node *link.Link
+	// Links are shared with other nodes that have links with the same names.
+	Links []*link.Link
+}
+
+// Links are the network links of a node. New ones have no limit. They are safe for concurrent use.
+type Links struct {
+	// Now returns the wall clock time. Tests may replace it before the links are used.
+	Now     func() time.Time
+	current atomic.Pointer[linkSet]
+	notify  atomic.Pointer[func()]
+	sharing atomic.Pointer[LinkSharing]
+	// syncNow wakes SyncAccounts.
+	syncNow chan struct{}
+}
+
+// NewLinks returns links without a limit.
+func NewLinks() *Links { return &Links{Now: time.Now, syncNow: make(chan struct{}, 1)} }
+
+// Notify sets the function that is called when waiting transfers may be able to run.
+func (l *Links) Notify(changed func()) { l.notify.Store(&changed) }
+
+// linkSet is a configuration of links. Only the counters of its links change.
+type linkSet struct {
+	node   *linkState
+	all    []*link.Link
+	byName map[string]*linkState
+}
+
+// linkState is a link with its counters.
+type linkState struct {
+	*link.Link
+	account  *bandwidthAccount
+	now      func() time.Time
+	down, up limiter
+	// grantDown and grantUp limit the bytes that this node grants to all nodes.
+	grantDown, grantUp limiter
+}
+
+func (p *linkState) grantLimiter(d request.Direction) *limiter {
+	if d == request.Upload {
+		return &p.grantUp
+	}
+	return &p.grantDown
+}
+
+func (p *linkState) limiter(d request.Direction) *limiter {
+	if d == request.Upload {
+		return &p.up
+	}
+	return &p.down
+}
+
+// Set replaces the links. Running transfers keep to the new limits at once.
+func (l *Links) Set(cfg LinksConfig) {
+	l.current.Store(l.next(cfg, l.current.Load()))
+	l.requestSync()
+	l.Recheck()
+}
+
+// Recheck makes all waiting transfers check again whether they may run.
+func (l *Links) Recheck() {
+	if changed := l.notify.Load(); changed != nil {
+		(*changed)()
+	}
+}
+
+func (l *Links) requestSync() {
+	select {
+	case l.syncNow <- struct{}{}:
+	default:
+	}
+}
+
+// next returns the links of a new configuration. Links that existed before keep their accounts.
+func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
+	if cfg.Node == nil && len(cfg.Links) == 0 {
+		return nil
+	}
+	next := &linkSet{all: cfg.Links, byName: map[string]*linkState{}}
+	if cfg.Node != nil {
+		next.node = &linkState{Link: cfg.Node, account: &bandwidthAccount{}, now: l.Now}
+	}
+	for _, one := range cfg.Links {
+		next.byName[one.Name] = &linkState{Link: one, account: &bandwidthAccount{}, now: l.Now}
+		if before != nil && before.byName[one.Name] != nil {
+			next.byName[one.Name].account = before.byName[one.Name].account
+		}
+	}
+	return next
+}
+
+// Decide returns whether a transfer from or to a host may run now.
+func (l *Links) Decide(host string, d request.Direction, cost request.CostPolicy) link.Decision {
+	if now := l.current.Load(); now != nil {
+		for _, pipe := range now.linksTo(host) {
+			usage, open := pipe.account.usage()
+			if answer := pipe.Decide(link.Query{Now: l.Now(), Direction: d, Cost: cost, Usage: usage, OpenUntil: open}); answer.Pause != "" {
+				return answer
+			}
+		}
+	}
+	return link.Decision{}
+}
+
+// NodeRate returns the node's own limit for downloads in bytes per second, 0 for none, and reports
+// whether its timetable stops them now.
+func (l *Links) NodeRate() (rate int64, closed bool) {
+	now := l.current.Load()
+	if now == nil || now.node == nil {
+		return 0, false
+	}
+	if rate = now.node.rateAt(time.Now(), request.Download); rate == link.Unlimited {
+		return 0, false
+	}
+	return rate, rate == 0
+}
+
+// linksTo returns the links for bytes from or to a host.
+func (l *linkSet) linksTo(host string) []*linkState {
+	out := make([]*linkState, 0, 2)
+	if l.node != nil {
+		out = append(out, l.node)
+	}
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	if found := link.Find(l.all, host); found != nil {
+		out = append(out, l.byName[found.Name])
+	}
+	return out
+}

@@ -1,0 +1,118 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/transfer/link"
+	"godwit/transfer/request"
+)
+
+const mib = 1 << 20
+
+func newLink(t testing.TB, name, timetable string, hosts ...string) *link.Link {
+	t.Helper()
+	table, err := link.ParseTimetable(timetable)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &link.Link{
+		Name: name, Timetable: table, Hosts: hosts, Class: link.Free, Location: time.UTC,
+		Rates: link.Rates{Down: link.Unlimited, Up: link.Unlimited},
+	}
+}
+
+// move moves as many bytes as allowed until ctx ends, and counts them.
+func move(ctx context.Context, l *Links, host string, d request.Direction) *atomic.Int64 {
+	moved, path := &atomic.Int64{}, l.Path(host, d)
+	go func() {
+		for ctx.Err() == nil {
+			n := path.ChunkSize(mib)
+			moved.Add(int64(n))
+			if path.Wait(ctx, n) != nil {
+				return
+			}
+			if l.current.Load() == nil {
+				time.Sleep(time.Millisecond) // a network without a limit
+			}
+		}
+	}()
+	return moved
+}
+
+// near fails if got differs from want by more than 5 %.
+func near(t *testing.T, what string, got, want int64) {
+	t.Helper()
+	if got < want*95/100 || got > want*105/100 {
+		t.Errorf("%s: %d bytes were moved, want about %d", what, got, want)
+	}
+}
+
+func TestLinksAreShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		defer time.Sleep(time.Second) // until all goroutines have ended
+		defer stop()
+		l := NewLinks()
+		l.Set(LinksConfig{Node: newLink(t, "", "off:20M"), Links: []*link.Link{newLink(t, "lte", "1M:5M", "a.example")}})
+		first, second := move(ctx, l, "a.example:8080", request.Download), move(ctx, l, "a.example", request.Download)
+		up := move(ctx, l, "a.example", request.Upload)
+		time.Sleep(10 * time.Second)
+		near(t, "down the link", first.Load()+second.Load(), 50*mib)
+		near(t, "up the link", up.Load(), 10*mib)
+		others := first.Load() + second.Load()
+		third, fourth := move(ctx, l, "b.example", request.Download), move(ctx, l, "[::1]:80", request.Download)
+		time.Sleep(10 * time.Second)
+		near(t, "to the node", first.Load()+second.Load()-others+third.Load()+fourth.Load(), 200*mib)
+	})
+}
+
+// TestNewLimitsHoldAtOnce opens, closes and replaces a link during transfers.
+func TestNewLimitsHoldAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // which begins on a Saturday at midnight
+		ctx, stop := context.WithCancel(t.Context())
+		defer time.Sleep(time.Second) // until all goroutines have ended
+		defer stop()
+		l := NewLinks()
+		l.Set(LinksConfig{Links: []*link.Link{newLink(t, "lte", "00:00,0 00:01,1M 00:02,0")}})
+		moved := move(ctx, l, "a.example", request.Download)
+		time.Sleep(time.Minute - time.Millisecond)
+		if n := moved.Swap(0); n > 64<<10 {
+			t.Errorf("%d bytes through a closed link", n)
+		}
+		time.Sleep(recheckInterval + time.Second)
+		if n := moved.Load(); n < mib/2 {
+			t.Errorf("%d bytes a second after it was opened", n)
+		}
+		time.Sleep(time.Minute - recheckInterval)
+		near(t, "in a minute", moved.Swap(0), 60*mib)
+		l.Set(LinksConfig{Links: []*link.Link{newLink(t, "lte", "4M")}})
+		time.Sleep(10 * time.Second)
+		near(t, "at the new rate", moved.Swap(0), 40*mib)
+		l.Set(LinksConfig{})
+		time.Sleep(time.Second)
+		if n := moved.Load(); n < 500*mib {
+			t.Errorf("%d bytes without a limit", n)
+		}
+	})
+}
+
+func TestWaitEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := NewLinks()
+		path := l.Path("a.example", request.Upload)
+		if n, err := path.ChunkSize(mib), path.Wait(t.Context(), mib); n != mib || err != nil {
+			t.Errorf("without a link: %d, %v", n, err)
+		}
+		l.Set(LinksConfig{Node: newLink(t, "", "00:00,0")})
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		defer stop()
+		if err := path.Wait(ctx, 1); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("it ended with %v", err)
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package admission
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"godwit/transfer/link"
+	"godwit/transfer/request"
+)
+
+// Path is the network path of one transfer.
+type Path struct {
+	links     *Links
+	host      string
+	direction request.Direction
+	finishing atomic.Bool
+}
+
+// Path returns the path to or from a host.
+func (l *Links) Path(host string, d request.Direction) *Path {
+	return &Path{links: l, host: host, direction: d}
+}
+
+// Finish removes all limits from a transfer that cannot be interrupted any more.
+func (p *Path) Finish() { p.finishing.Store(true) }
+
+// recheckInterval is how often waiting transfers check whether the limits have changed.
+const recheckInterval = 100 * time.Millisecond
+
+// Wait counts n bytes that were moved, and returns when the links allow more. It fails only when
+// ctx ends.
+func (p *Path) Wait(ctx context.Context, n int) error {
+	links := p.links.current.Load()
+	if links == nil {
+		return nil
+	}
+	pipes := links.linksTo(p.host)
+	for _, pipe := range pipes {
+		pipe.limiter(p.direction).count(int64(n))
+		if pipe.Budget.Limited() && pipe.account.count(n) {
+			p.links.requestSync()
+		}
+	}
+	for links == p.links.current.Load() && !p.finishing.Load() {
+		wait, now := time.Duration(0), time.Now()
+		for _, pipe := range pipes {
+			wait = max(wait, p.links.wait(pipe, now, p.direction))
+		}
+		if wait == 0 {
+			return nil
+		}
+		if err := sleep(ctx, min(wait, recheckInterval)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Slowest returns the name of the link with the lowest rate; "" is the limit of the node itself.
+func (p *Path) Slowest() string {
+	name, least := "", link.Unlimited
+	if links := p.links.current.Load(); links != nil {
+		for _, pipe := range links.linksTo(p.host) {
+			if rate := pipe.rateAt(time.Now(), p.direction); rate <= least {
+				name, least = pipe.Name, rate
+			}
+		}
+	}
+	return name
+}
+
+// minChunk is the smallest number of bytes worth a system call.
+const minChunk = 4 << 10
+
+// ChunkSize returns how many of n bytes to move at once, so that the rate is even.
+func (p *Path) ChunkSize(n int) int {
+	links := p.links.current.Load()
+	if links == nil {
+		return n
+	}
+	for _, pipe := range links.linksTo(p.host) {
+		rate := pipe.rateAt(time.Now(), p.direction)
+		n = min(n, int(max(minChunk, rate/100)))
+	}
+	return n
+}

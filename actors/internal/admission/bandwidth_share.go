@@ -1,0 +1,118 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/panics"
+	"godwit/transfer/request"
+)
+
+// Nodes that use the same link share its rate: one of them grants bytes to all, as many per second
+// as the rate allows. So what one node does not need is left to the others at once.
+
+// LinkSharing connects a node with the others that share its links.
+type LinkSharing struct {
+	// Nodes returns the number of nodes that may use the links.
+	Nodes func() int
+	// Ask requests n bytes of a link's rate from the node that grants them, which calls Grant, and
+	// returns when they may be moved. It fails if that node does not answer or does not know the
+	// link.
+	Ask func(ctx context.Context, name string, d request.Direction, n int64) error
+}
+
+// Share shares the links with other nodes. The limit of the node itself is not shared.
+func (l *Links) Share(s LinkSharing) { l.sharing.Store(&s) }
+
+const (
+	// bandwidthAskTimeout is the timeout of one request. After an error a node uses its part of the rate
+	// without asking, for fallbackTime.
+	bandwidthAskTimeout = 2 * time.Second
+	fallbackTime        = 500 * time.Millisecond
+	// grantBurst is the burst for the bytes of all nodes.
+	grantBurst = 200 * time.Millisecond
+)
+
+var (
+	errNoLink = errors.New("there is no such link")
+	errClosed = errors.New("the link is closed")
+)
+
+// Grant waits until any node may move n more bytes over a link.
+func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n int64) error {
+	now := l.current.Load()
+	if now == nil || now.byName[name] == nil {
+		return errNoLink
+	}
+	p := now.byName[name]
+	f := p.grantLimiter(d)
+	f.count(n)
+	for {
+		rate := p.rateAt(time.Now(), d)
+		if rate == 0 {
+			return errClosed
+		}
+		wait := f.refill(time.Now(), rate, grantBurst)
+		if wait == 0 {
+			return nil
+		}
+		if err := sleep(ctx, min(wait, recheckInterval)); err != nil {
+			f.count(-n)
+			return err
+		}
+	}
+}
+
+// waitShared is wait for a link that other nodes use too.
+func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s *LinkSharing, nodes int) time.Duration {
+	f := p.limiter(d)
+	f.mu.Lock()
+	alone, block := now.Before(f.fallbackUntil), max(minChunk, rate/10)
+	if !alone && !f.requesting && f.tokens < float64(block)/2 {
+		f.requesting = true
+		panics.Go(context.Background(), func() { p.ask(s, d, block) })
+	}
+	room := f.tokens
+	f.mu.Unlock()
+	switch {
+	case alone:
+		return f.refill(now, max(1, rate/int64(nodes)), burst)
+	case room >= 0:
+		return 0
+	}
+	return refillDelay
+}
+
+func (p *linkState) ask(s *LinkSharing, d request.Direction, n int64) {
+	ctx, cancel := context.WithTimeout(context.Background(), bandwidthAskTimeout)
+	defer cancel()
+	err := panics.Call(ctx, func() error { return s.Ask(ctx, p.Name, d, n) })
+	f := p.limiter(d)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.requesting, f.at = false, time.Now()
+	if err != nil {
+		f.fallbackUntil = f.at.Add(fallbackTime)
+		return
+	}
+	f.tokens += float64(n)
+}
+
+// shared returns how the link is shared, and by how many nodes.
+func (l *Links) shared(p *linkState) (*LinkSharing, int) {
+	s := l.sharing.Load()
+	if s == nil || p.Name == "" {
+		return nil, 1
+	}
+	return s, s.Nodes()
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

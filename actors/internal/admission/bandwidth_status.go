@@ -1,0 +1,40 @@
+package admission
+
+import (
+	"time"
+
+	"godwit/transfer/link"
+)
+
+// LinkStatus is the current state of a link.
+type LinkStatus struct {
+	*link.Link
+	// Now has the current rates; 0 is a stop.
+	Now link.Rates
+	// Used is the number of bytes used of the budget of the period from Start to End.
+	Used       int64
+	Start, End time.Time
+	Openings   []link.Opening
+}
+
+// List returns the named links of the node, sorted by name.
+func (l *Links) List() []LinkStatus {
+	now := l.current.Load()
+	if now == nil {
+		return nil
+	}
+	out := make([]LinkStatus, 0, len(now.all))
+	for _, one := range now.all {
+		out = append(out, now.byName[one.Name].status(l.Now()))
+	}
+	return out
+}
+
+func (p *linkState) status(now time.Time) LinkStatus {
+	usage, open := p.account.usage()
+	start, end := p.Budget.Bounds(now.In(p.Location))
+	return LinkStatus{
+		Link: p.Link, Now: p.RatesAt(now, open.After(now)),
+		Used: usage.Bytes(start), Start: start, End: end, Openings: p.account.openings(),
+	}
+}

@@ -1,0 +1,196 @@
+package fetch
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/actors/actorstest"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+)
+
+const (
+	// firstWindow is how many bytes a new connection has under way, fullWindow how many it has in
+	// the end.
+	firstWindow = 10 * 1460
+	fullWindow  = 768 << 10
+)
+
+// distant is a source with a long round trip. A new connection takes one before its request, and
+// its rate rises with the bytes that have arrived, as in the slow start of TCP. It is used again
+// if its answer was read to the end; otherwise what was under way is lost.
+type distant struct {
+	*actorstest.Source
+	roundTrip time.Duration
+	// rate is that of all connections together, in bytes a second.
+	rate int64
+
+	mu sync.Mutex // guards what follows
+	// idle has the windows of connections that can be used again, opened counts all.
+	idle   []int64
+	opened int
+	// free is when the link will have moved what was read so far.
+	free time.Time
+	lost int64
+}
+
+func (d *distant) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	window, wait := d.connect()
+	<-time.After(wait)
+	resp, err := d.Source.Open(ctx, req)
+	if err == nil {
+		resp.Body = &distantBody{ReadCloser: resp.Body, source: d, window: window, left: resp.Length}
+	}
+	return resp, err
+}
+
+// connect returns the window of a connection, and the time until it brings an answer.
+func (d *distant) connect() (window int64, wait time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if last := len(d.idle) - 1; last >= 0 {
+		window, d.idle = d.idle[last], d.idle[:last]
+		return window, d.roundTrip
+	}
+	d.opened++
+	return firstWindow, 2 * d.roundTrip
+}
+
+// move returns how long the link needs for n more bytes.
+func (d *distant) move(n int) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if now := time.Now(); d.free.Before(now) {
+		d.free = now
+	}
+	d.free = d.free.Add(time.Duration(n) * time.Second / time.Duration(d.rate))
+	return time.Until(d.free)
+}
+
+// distantBody is an answer of a distant source. Left is what was not read yet.
+type distantBody struct {
+	io.ReadCloser
+	source       *distant
+	window, left int64
+}
+
+func (b *distantBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.left -= int64(n)
+	own := b.source.roundTrip * time.Duration(n) / time.Duration(b.window)
+	b.window = min(b.window+int64(n), fullWindow)
+	<-time.After(max(own, b.source.move(n)))
+	return n, err
+}
+
+func (b *distantBody) Close() error {
+	b.source.mu.Lock()
+	defer b.source.mu.Unlock()
+	if b.left == 0 {
+		b.source.idle = append(b.source.idle, b.window)
+	} else {
+		b.source.lost += min(b.window, b.left)
+	}
+	return b.ReadCloser.Close()
+}
+
+// TestDistantSource fetches from a source 40 ms away. A link without connections that start slowly
+// would need 0.77 s at the lesser rate and 0.13 s at the other; the first answer takes 0.08 s.
+func TestDistantSource(t *testing.T) {
+	tests := []struct {
+		rate int64
+		most time.Duration
+	}{{88e6, 1060 * time.Millisecond}, {500e6, 600 * time.Millisecond}}
+	for _, test := range tests {
+		t.Run(fmt.Sprint(test.rate), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRigSize(64<<20, false)
+				r.cfg.Gen.Plan.PartSize = 512 << 10
+				d := &distant{Source: r.source, roundTrip: 40 * time.Millisecond, rate: test.rate}
+				r.cfg.Source = d
+				began := time.Now()
+				resp, err := r.run.Open(r.run.Context(), d, backend.Request{Length: content.UnknownSize})
+				if err != nil {
+					t.Fatal(err)
+				}
+				r.run.Keep(resp)
+				r.fetch()
+				if took := time.Since(began); took > test.most {
+					t.Errorf("it took %v, want at most %v", took, test.most)
+				}
+				if d.opened != 16 {
+					t.Errorf("%d connections, want 16", d.opened)
+				}
+				if d.lost > r.cfg.Gen.Plan.Size/50 {
+					t.Errorf("%d bytes were sent for nothing", d.lost)
+				}
+				if err := r.stored(); err != nil {
+					t.Fatal(err)
+				}
+			})
+		})
+	}
+}
+
+// TestFirstConnections counts the requests 40 ms after the first answer: more are made so soon only
+// if that took long and its content comes slowly.
+func TestFirstConnections(t *testing.T) {
+	tests := map[string]struct {
+		delay time.Duration
+		rate  int64
+		want  int
+	}{
+		"distant":        {80 * time.Millisecond, 1e6, 4},
+		"slow to answer": {80 * time.Millisecond, 200e6, 1},
+		"near":           {time.Millisecond, 1e6, 1},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(256, false)
+				r.source.Script = func(int, backend.Request) actorstest.Answer {
+					return actorstest.Answer{Delay: test.delay, Rate: test.rate}
+				}
+				resp, err := r.run.Open(r.run.Context(), r.source, backend.Request{Length: content.UnknownSize})
+				if err != nil {
+					t.Fatal(err)
+				}
+				r.run.Keep(resp)
+				go r.fetch()
+				<-time.After(40 * time.Millisecond)
+				synctest.Wait()
+				if got := len(r.source.Requests()); got != test.want {
+					t.Errorf("%d requests, want %d", got, test.want)
+				}
+				r.run.Stop()
+				r.run.Wait()
+			})
+		})
+	}
+}
+
+// TestSlowAnswersAreFew fetches from a source that takes long for each answer: each connection makes
+// one request.
+func TestSlowAnswersAreFew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRigSize(64<<20, false)
+		r.cfg.Gen.Plan.PartSize = 512 << 10
+		r.source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Delay: 300 * time.Millisecond, Rate: 50e6}
+		}
+		resp, err := r.run.Open(r.run.Context(), r.source, backend.Request{Length: content.UnknownSize})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.run.Keep(resp)
+		r.fetch()
+		if _, most := r.source.Active(); most != 4 || len(r.source.Requests()) != most {
+			t.Errorf("%d requests on %d connections, want 4 on 4", len(r.source.Requests()), most)
+		}
+	})
+}

@@ -1,0 +1,314 @@
+package fetch
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/time/rate"
+
+	"godwit/storage/backend"
+)
+
+// Run is the running work of a transfer between two halts. Its context ends with Stop; Wait
+// returns when all its work has ended.
+type Run struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	mu      sync.Mutex // guards what follows, up to the next blank line
+	stopped bool
+	kept    *backend.Response
+	// working counts running work; idle is closed when there is none. Work may start during Wait,
+	// which a sync.WaitGroup does not allow.
+	working int
+	idle    chan struct{}
+	// connected is the number of connections; closed, if not nil, is called when they are within
+	// the share.
+	connected int
+	closed    func()
+	recent    RecentSamples
+
+	// wire counts received or sent bytes that were not taken yet; flight those that are not stored
+	// or confirmed yet; ever all of them.
+	wire, flight, ever atomic.Int64
+	// atSource, atLimiter and onPath count connections that wait for the source, the limiter and
+	// the path.
+	atSource, atLimiter, onPath atomic.Int32
+	// latency is how long the last request waited for its response.
+	latency atomic.Int64
+	// share is how many connections the transfer may open, 0 for no limit.
+	share atomic.Int32
+	// finishing: running parts are finished, and nothing new starts.
+	finishing atomic.Bool
+
+	limiter *rate.Limiter
+	// limiterTurn is held while waiting for the limiter with bytes that no reader waits for.
+	limiterTurn chan struct{}
+	// path is the network path, nil for no limit.
+	path Path
+	// permit returns when the node may move bytes; nil if it always may.
+	permit func(context.Context) error
+}
+
+// Path is a network path that several runs share.
+type Path interface {
+	// Wait counts n bytes and returns when more may be moved. It fails only when ctx ends.
+	Wait(ctx context.Context, n int) error
+	// ChunkSize returns how many of n bytes to move at once.
+	ChunkSize(n int) int
+}
+
+// minBurst is the smallest burst of a rate limit. It is small because a change of the limit does
+// not apply to what already waits.
+const minBurst = 4 << 10
+
+// restShare is how much smaller the bursts are for bytes that no reader waits for: while one
+// waits, it gets nearly the whole rate.
+const restShare = 8
+
+// NewRun returns a run that ends with the parent context at the latest.
+func NewRun(parent context.Context) *Run {
+	ctx, cancel := context.WithCancel(parent)
+	return &Run{ctx: ctx, cancel: cancel, limiter: rate.NewLimiter(rate.Inf, minBurst), limiterTurn: make(chan struct{}, 1)}
+}
+
+// Context returns the context of the run.
+func (r *Run) Context() context.Context { return r.ctx }
+
+// Begin adds work that Wait waits for, until done is called.
+func (r *Run) Begin() (done func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.working++
+	return r.end
+}
+
+func (r *Run) end() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.working--; r.working == 0 && r.idle != nil {
+		close(r.idle)
+		r.idle = nil
+	}
+}
+
+// Keep stores an open response for the session that follows. It closes the response and returns
+// false if the run was stopped.
+func (r *Run) Keep(resp *backend.Response) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.stopped {
+		_ = resp.Body.Close()
+		return false
+	}
+	if r.kept != nil {
+		_ = r.kept.Body.Close()
+	}
+	r.kept = resp
+	return true
+}
+
+// ContentType returns the content type of the kept response.
+func (r *Run) ContentType() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.kept == nil {
+		return ""
+	}
+	return r.kept.ContentType
+}
+
+// Take returns the kept response and removes it.
+func (r *Run) Take() *backend.Response {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	resp := r.kept
+	r.kept = nil
+	return resp
+}
+
+// Stop stops the run without waiting.
+func (r *Run) Stop() {
+	r.cancel()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stopped = true
+	if r.kept != nil {
+		_ = r.kept.Body.Close()
+		r.kept = nil
+	}
+}
+
+// Finish starts no new parts, and stores those in flight: incomplete if the store can continue
+// them, otherwise when they are complete. Then Wait returns.
+func (r *Run) Finish() { r.finishing.Store(true) }
+
+// Finishing reports whether nothing new may start.
+func (r *Run) Finishing() bool { return r.finishing.Load() }
+
+// Sent counts n sent bytes, and waits for the rate limit. It fails only when the run ends.
+func (r *Run) Sent(n int) error {
+	r.wire.Add(int64(n))
+	r.ever.Add(int64(n))
+	r.flight.Add(int64(n))
+	return r.wait(n, true, nil)
+}
+
+// ChunkSize returns how many of n bytes to send at once, so that the rate is even.
+func (r *Run) ChunkSize(n int) int { return r.step(n, true) }
+
+// step is ChunkSize for bytes that a reader waits for, and returns less for others.
+func (r *Run) step(n int, wanted bool) int {
+	if r.path != nil {
+		n = r.path.ChunkSize(n)
+	}
+	if !r.limited() {
+		return n
+	}
+	most := r.limiter.Burst()
+	if !wanted {
+		most = max(most/restShare, minBurst)
+	}
+	return min(n, most)
+}
+
+// Through sets the network path. It must be called before anything is moved.
+func (r *Run) Through(p Path) { r.path = p }
+
+// Require makes each chunk wait until permit returns. After an error the run waits for its end.
+// Require must be called before anything is moved.
+func (r *Run) Require(permit func(context.Context) error) { r.permit = permit }
+
+// RemoveInFlight subtracts n bytes from those in flight.
+func (r *Run) RemoveInFlight(n int64) {
+	if left := r.flight.Add(-n); left < 0 {
+		r.flight.Add(-left)
+	}
+}
+
+// Connections returns how many connections the transfer may open, 0 for no limit.
+func (r *Run) Connections() int { return int(r.share.Load()) }
+
+// Ended reports whether all work has ended.
+func (r *Run) Ended() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.working == 0
+}
+
+// Wait returns when all work of a stopped or finishing run has ended.
+func (r *Run) Wait() {
+	r.mu.Lock()
+	if r.working == 0 {
+		r.mu.Unlock()
+		return
+	}
+	if r.idle == nil {
+		r.idle = make(chan struct{})
+	}
+	idle := r.idle
+	r.mu.Unlock()
+	<-idle
+}
+
+// TakeOnWire returns the bytes moved since the last call.
+func (r *Run) TakeOnWire() int64 { return r.wire.Swap(0) }
+
+// total returns all bytes moved in this run.
+func (r *Run) total() int64 { return r.ever.Load() }
+
+func (r *Run) limited() bool { return r.limiter.Limit() != rate.Inf }
+
+// OnWire returns the same bytes without resetting the count.
+func (r *Run) OnWire() int64 { return r.wire.Load() }
+
+// InFlight returns the number of bytes that are not stored or confirmed yet.
+func (r *Run) InFlight() int64 { return r.flight.Load() }
+
+// Share limits the connections from now on. Closed, if not nil, is called once there are no more
+// than that, unless the share changes before.
+func (r *Run) Share(connections int, closed func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.share.Store(int32(connections))
+	r.closed = closed
+	r.checkShare()
+}
+
+// Connected sets the number of connections. A new one must be counted before Connections is
+// called, because the share may change at any time.
+func (r *Run) Connected(n int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.connected = n
+	r.checkShare()
+}
+
+func (r *Run) checkShare() {
+	if r.closed != nil && r.connected <= r.Connections() {
+		r.closed()
+		r.closed = nil
+	}
+}
+
+// wait waits until the limits and the permit allow n bytes. Wanted bytes, for which a reader waits,
+// overtake the others. hurry, if not nil, makes them wanted. It fails only when the run ends.
+func (r *Run) wait(n int, wanted bool, hurry <-chan struct{}) error {
+	err := r.awaitLimits(n, wanted, hurry)
+	if err == nil && r.permit != nil && r.permit(r.ctx) != nil {
+		<-r.ctx.Done()
+		return r.ctx.Err()
+	}
+	return err
+}
+
+func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
+	if r.path != nil {
+		r.onPath.Add(1)
+		err := r.path.Wait(r.ctx, n)
+		r.onPath.Add(-1)
+		if err != nil {
+			return err
+		}
+	}
+	if !r.limited() {
+		return nil
+	}
+	r.atLimiter.Add(1)
+	defer r.atLimiter.Add(-1)
+	for n > 0 && r.limited() {
+		turn := false
+		if !wanted {
+			select {
+			case r.limiterTurn <- struct{}{}:
+				turn = true
+			case <-hurry:
+				wanted = true
+			case <-r.ctx.Done():
+				return r.ctx.Err()
+			}
+		}
+		some := r.step(n, wanted)
+		err := r.limiter.WaitN(r.ctx, some)
+		if turn {
+			<-r.limiterTurn
+		}
+		if err == nil {
+			n -= some
+		} else if r.ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Limit sets the rate in bytes a second; 0 is no limit.
+func (r *Run) Limit(bytesPerSecond int64) {
+	if bytesPerSecond <= 0 {
+		r.limiter.SetLimit(rate.Inf)
+		return
+	}
+	r.limiter.SetLimit(rate.Limit(bytesPerSecond))
+	r.limiter.SetBurst(int(max(minBurst, min(bytesPerSecond/10, 1<<20))))
+}

@@ -1,0 +1,37 @@
+package fetch
+
+import (
+	"context"
+	"time"
+
+	"godwit/storage/backend"
+)
+
+// AwaitSource adds n to the number of connections that wait for their source.
+func (r *Run) AwaitSource(n int32) { r.atSource.Add(n) }
+
+// Open opens a source.
+func (r *Run) Open(ctx context.Context, source backend.Backend, req backend.Request) (*backend.Response, error) {
+	r.AwaitSource(1)
+	defer r.AwaitSource(-1)
+	asked := time.Now()
+	req.Retain = true
+	resp, err := source.Open(ctx, req)
+	if err == nil {
+		r.latency.Store(int64(time.Since(asked)))
+	}
+	return resp, err
+}
+
+// Sample records what the connections wait for, and returns the recent samples.
+func (r *Run) Sample() RecentSamples {
+	s := waitSample{
+		At: time.Now(), Bytes: r.total(),
+		Source: int(r.atSource.Load()), Rate: int(r.atLimiter.Load()), Link: int(r.onPath.Load()),
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.Connections = max(r.connected, s.Source+s.Rate+s.Link)
+	r.recent.add(s)
+	return r.recent
+}

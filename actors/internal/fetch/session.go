@@ -1,0 +1,335 @@
+package fetch
+
+import (
+	"sync/atomic"
+	"time"
+
+	"godwit/panics"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+)
+
+const (
+	// inFlight is the limit for bytes in parts that are not stored yet, which a crash may cost.
+	inFlight = 64 << 20
+	// minPartsInFlight is how many parts may be in flight however large they are.
+	minPartsInFlight = 2
+	// maxConnections is the automatic limit.
+	maxConnections = 16
+	// sampleInterval is how often the number of connections is adjusted.
+	sampleInterval = 50 * time.Millisecond
+	// firstSample is when it is adjusted first if the first response took longer than sampleInterval:
+	// new connections to such a source need long as well.
+	firstSample = 10 * time.Millisecond
+	// longLatency is a time to answer that makes another request cost more than a cut answer.
+	longLatency = 200 * time.Millisecond
+	// maxHold is how long a worker waits for the server to answer another one.
+	maxHold = 2 * time.Second
+	// retryDelay is how long no connection is added after one has failed.
+	retryDelay = time.Second
+)
+
+// Config is the configuration of a session.
+type Config struct {
+	// Gen is a copy of the generation to fetch; its ledger has the stored parts.
+	Gen transfer.Generation
+	// Request returns the request for length bytes from offset on. The session adds the validator.
+	Request func(offset, length int64) backend.Request
+	Source  backend.Backend
+	Store   storage.ObjectStore
+	// Connections is the limit for connections, 0 for automatic.
+	Connections int
+	// MayOpenOnce: the server may hand out the file only once, so a response is not given up before
+	// the server has accepted the request that follows it.
+	MayOpenOnce bool
+	// Hash computes the digests while the bytes arrive, in one connection.
+	Hash bool
+	// Digests are their algorithms.
+	Digests []string
+	// Report receives events, in order for each part. It must not block for long.
+	Report func(transfer.Event)
+	// StoreFailed returns the event for an error of the store.
+	StoreFailed func(error) transfer.Event
+	// Received and Refetched count bytes; the reason is "retry" or "seek".
+	Received  func(n int64)
+	Refetched func(reason string, n int64)
+	// Readers, if not nil, makes the session available to readers of the download ID: bytes that
+	// they wait for are fetched first. Serving is called when it is available.
+	Readers *Readers
+	ID      string
+	Serving func()
+}
+
+// session fetches all missing parts of one generation. Its loop owns the dispatcher, the tuner and
+// the set of workers; workers communicate with it by messages.
+type session struct {
+	Config
+	run        *Run
+	dispatcher *parts.Dispatcher
+	tuner      *parts.Tuner
+	pace       parts.Pace
+	tokens     chan struct{} // one for each part in flight
+	messages   chan message
+	workers    map[int]*worker
+	lastWorker int
+	// connectionLimit is the limit for connections; with one there is nothing to measure.
+	connectionLimit int
+	// share is how many parts each connection fetches if all are used.
+	share int
+	// commits is the number of parts being stored in the background.
+	commits int
+	// ended: nothing new starts, because of an error or because all parts are fetched.
+	ended bool
+	// held are workers whose response continues after their run, and that wait until the server
+	// has answered the worker with the following parts.
+	held      []advance
+	heldSince time.Time
+	// inOrder: the parts are read by the first worker alone, and the last part is among them.
+	inOrder bool
+	// page: the content is a web page.
+	page bool
+	// firstBytes are the first bytes of the content, nil if they are not known.
+	firstBytes atomic.Pointer[[]byte]
+	// total is the size of a stream of unknown length once it has ended, reported the size that its
+	// server has reported.
+	total, reported int64
+	coolUntil       time.Time
+	hash            *hasher
+	// buffered: the store accepts only complete parts.
+	buffered bool
+	// readers are the current readers, by name. tails has the first byte of workers that began in
+	// the middle of a part; flushed are the readable ranges of parts that are not stored. See
+	// readers.go.
+	readers map[string]*reader
+	tails   map[int]int64
+	flushed []span
+	// direct are the readers that get bytes from the origin.
+	direct directReaders
+	// began is the start of the session, totalBefore the bytes received before.
+	began       time.Time
+	totalBefore int64
+	done        chan struct{}
+}
+
+// Messages from workers to the loop.
+type (
+	message interface{}
+	// advance requests the next part of the worker's run. More: the open response continues after
+	// the part.
+	advance struct {
+		worker *worker
+		part   int
+		more   bool
+	}
+	// answered reports that the server has answered a worker.
+	answered struct{ worker *worker }
+	// committing reports the start of a commit in the background.
+	committing struct{}
+	// committed is the result of a commit.
+	committed struct {
+		part storage.Part
+		// beginning: the part is not complete yet.
+		beginning  bool
+		hashed     []byte
+		hashedSize int64
+		err        error
+		background bool
+		cause      *panics.Error
+	}
+	// finished reports that a worker has ended, with the error of its source or its store, if any.
+	finished struct {
+		worker   *worker
+		err      *errcode.Error
+		storeErr error
+		cause    *panics.Error
+	}
+	// streamEnded has the size of a stream of unknown length.
+	streamEnded struct{ size, reported int64 }
+	// changed reports that the content at the origin has changed.
+	changed struct{ err *errcode.Error }
+	// panicked is a panic of another goroutine.
+	panicked struct{ cause *panics.Error }
+)
+
+// assignment is what a worker must fetch, and the answer to advance.
+type assignment struct {
+	// part is the first part; one request may fetch all up to last.
+	part, last int
+	// tail, if not 0, is the first byte to fetch of part.
+	tail int64
+	// beginning has the stored bytes of part.
+	beginning storage.Part
+	ok        bool
+}
+
+// Fetch fetches the missing parts, starting with the kept response of the run. It returns when all
+// parts are stored, after it has reported a failure and all workers have ended, or when the run is
+// stopped.
+func Fetch(run *Run, cfg Config) {
+	s := &session{
+		Config: cfg, run: run, messages: make(chan message), workers: map[int]*worker{}, total: content.UnknownSize,
+		buffered: cfg.Store.Limits().Buffered,
+		readers:  map[string]*reader{}, tails: map[int]int64{}, began: time.Now(), totalBefore: run.total(), done: make(chan struct{}),
+	}
+	s.Gen.Ledger = cfg.Gen.Ledger.Clone()
+	held := inFlight / max(cfg.Gen.Plan.PartSize, 1)
+	held = max(held, minPartsInFlight, int64(cfg.Connections))
+	s.tokens = make(chan struct{}, held)
+	most := maxConnections
+	if cfg.Connections > 0 {
+		most = cfg.Connections
+	}
+	if cfg.Hash || !cfg.Gen.Resumable {
+		most = 1
+	}
+	if cfg.Hash {
+		s.hash = newHasher(cfg.Digests, cfg.Gen.Hashed, cfg.Gen.HashedBytes)
+	}
+	s.inOrder = !s.Gen.Ledger.Has(s.Gen.Plan.Count())
+	s.connectionLimit = min(most, int(held))
+	s.tuner = parts.NewTuner(s.connectionLimit)
+	s.dispatcher = parts.NewDispatcher(cfg.Gen.Plan, &s.Gen.Ledger, false)
+	s.share = s.dispatcher.Outstanding() / s.connectionLimit
+	s.readStart(run.ctx)
+	defer s.direct.end()
+	if s.Readers != nil {
+		defer s.Readers.serve(s.ID, s)()
+		s.Serving()
+	}
+	s.loop()
+}
+
+func (s *session) loop() {
+	defer func() {
+		if cause := recover(); cause != nil {
+			s.drain()
+			panic(cause)
+		}
+	}()
+	ticker := time.NewTicker(sampleInterval)
+	defer ticker.Stop()
+	switch {
+	case (s.connectionLimit == 1 || s.dispatcher.Outstanding() <= 1) && s.Readers == nil:
+		ticker.Stop()
+	case s.run.latency.Load() > int64(sampleInterval):
+		ticker.Reset(firstSample)
+	}
+	s.startFirst()
+	s.run.Connected(len(s.workers))
+	s.run.Sample()
+	last := time.Now()
+	seen := s.run.total()
+	for len(s.workers) > 0 || s.commits > 0 {
+		select {
+		case m := <-s.messages:
+			s.handle(m)
+		case now := <-ticker.C:
+			ticker.Reset(sampleInterval)
+			total := s.run.total()
+			if recent := s.run.Sample(); !recent.isLimited() { // else the rate says nothing of the source
+				s.tuner.Sample(now.Sub(last), total-seen)
+			}
+			last, seen = now, total
+			if len(s.held) > 0 && !s.MayOpenOnce && now.Sub(s.heldSince) > maxHold {
+				s.release(true)
+			}
+			s.serveReaders()
+		}
+		s.adjust()
+		s.run.Connected(len(s.workers))
+	}
+	if s.total >= 0 && !s.ended {
+		s.Report(transfer.Ended{Size: s.total, ReportedSize: s.reported})
+	}
+}
+
+func (s *session) handle(m message) {
+	switch m := m.(type) {
+	case advance:
+		s.onAdvance(m)
+	case answered:
+		m.worker.answered = true
+		s.inOrder = s.inOrder && m.worker.id == 1
+		s.release(false)
+	case committing:
+		s.commits++
+	case committed:
+		s.onCommitted(m)
+	case finished:
+		s.onFinished(m)
+	case streamEnded:
+		s.total, s.reported = m.size, m.reported
+	case readRequested:
+		s.onReadRequest(m)
+	case readerLeft:
+		delete(s.readers, m.reader)
+		s.updateWanted()
+	case bytesFlushed:
+		s.onFlushed(m)
+	case changed:
+		s.fail(transfer.FetchFailed{Err: m.err})
+	case panicked:
+		panic(m.cause)
+	case tailFetched:
+		delete(s.tails, m.worker.id)
+	}
+}
+
+func (s *session) onCommitted(m committed) {
+	if m.background {
+		s.commits--
+	}
+	if m.cause != nil {
+		panic(m.cause)
+	}
+	switch {
+	case s.run.ctx.Err() != nil:
+	case m.err != nil:
+		s.fail(s.StoreFailed(m.err))
+	case m.beginning:
+		s.Gen.Ledger.AddBeginning(parts.Part(m.part))
+		s.Report(transfer.PartGrown{Part: parts.Part(m.part)})
+	default:
+		s.Gen.Ledger.Add(parts.Part(m.part))
+		s.Report(transfer.PartStored{Part: parts.Part(m.part), Hashed: m.hashed, HashedBytes: m.hashedSize, InOrder: s.inOrder})
+	}
+}
+
+// fail reports the event that ends the session, once.
+func (s *session) fail(ev transfer.Event) {
+	if !s.ended {
+		s.ended = true
+		s.Report(ev)
+	}
+}
+
+func (s *session) onFinished(m finished) {
+	delete(s.workers, m.worker.id)
+	delete(s.tails, m.worker.id)
+	s.dispatcher.Release(m.worker.id)
+	if m.cause != nil {
+		panic(m.cause)
+	}
+	defer s.serveReaders()
+	defer s.release(false)
+	switch {
+	case s.run.ctx.Err() != nil || s.ended:
+	case m.storeErr != nil:
+		s.fail(s.StoreFailed(m.storeErr))
+	case m.err != nil && m.err.Code != errcode.SourceChanged && m.err.Code != errcode.WrongSize && len(s.workers) > 0:
+		// If the origin refuses one more connection, it still serves the others: stopping them
+		// would waste their parts.
+		s.tuner.Complain(len(s.workers))
+		if m.err.Code.Class() != errcode.Transient {
+			s.tuner.Limit(len(s.workers))
+		}
+		s.coolUntil = time.Now().Add(max(retryDelay, m.err.RetryAfter))
+		s.Report(transfer.FetchFailed{Err: m.err, Active: len(s.workers)})
+	case m.err != nil:
+		s.fail(transfer.FetchFailed{Err: m.err})
+	}
+}

@@ -1,0 +1,83 @@
+package index
+
+import "github.com/google/btree"
+
+// walk is a way through a catalog.
+type walk struct {
+	By         Order
+	Descending bool
+	// After is where it begins, behind that place; nil for the first entry.
+	After *Place
+}
+
+// each visits the entries of the kinds wanted, in order, until visit returns false.
+func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
+	var last *item[E]
+	if w.After != nil {
+		last = &item[E]{w.After.Key, c.named(w.After.ID)}
+	}
+	var runs []*run[E]
+	for kind, trees := range c.kinds {
+		if wanted(kind) {
+			r := &run[E]{tree: trees[w.By], descending: w.Descending}
+			r.read(last)
+			runs = append(runs, r)
+		}
+	}
+	for {
+		r := first(runs, w.Descending)
+		if r == nil || !visit(r.ahead[0].entry) {
+			return
+		}
+		r.next()
+	}
+}
+
+// run goes through the entries of one kind, reading some ahead.
+type run[E CatalogEntry] struct {
+	tree       *btree.BTreeG[item[E]]
+	descending bool
+	ahead      []item[E]
+}
+
+// first is the run whose next entry comes before the others', nil at the end.
+func first[E CatalogEntry](runs []*run[E], descending bool) *run[E] {
+	var best *run[E]
+	for _, r := range runs {
+		if len(r.ahead) > 0 && (best == nil || less(r.ahead[0], best.ahead[0]) != descending) {
+			best = r
+		}
+	}
+	return best
+}
+
+func (r *run[E]) next() {
+	last := r.ahead[0]
+	if r.ahead = r.ahead[1:]; len(r.ahead) == 0 {
+		r.read(&last)
+	}
+}
+
+// readAhead is how many entries are taken from a tree at a time.
+const readAhead = 64
+
+// read takes the entries behind the last one.
+func (r *run[E]) read(last *item[E]) {
+	r.ahead = make([]item[E], 0, readAhead)
+	take := func(i item[E]) bool {
+		if last == nil || less(i, *last) || less(*last, i) {
+			r.ahead = append(r.ahead, i)
+		}
+		return len(r.ahead) < readAhead
+	}
+	switch {
+	case last == nil && r.descending:
+		r.tree.Descend(take)
+	case last == nil:
+		r.tree.Ascend(take)
+	case r.descending:
+		r.tree.DescendLessOrEqual(*last, take)
+	default:
+		r.tree.AscendGreaterOrEqual(*last, take)
+	}
+}

@@ -1,0 +1,61 @@
+package index
+
+import (
+	"testing"
+	"time"
+
+	"godwit/actors/actorstest"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// TestEnded says of which transfers the records need not be read.
+func TestEnded(t *testing.T) {
+	const destination = "file:///results/a"
+	key := record.TransferKey("a")
+	for name, c := range map[string]struct {
+		change func(*transfer.State)
+		want   bool
+	}{
+		"completed":           {func(*transfer.State) {}, true},
+		"failed":              {func(s *transfer.State) { s.Phase = transfer.PhaseFailed }, true},
+		"canceled":            {func(s *transfer.State) { s.Phase = transfer.PhaseCanceled }, true},
+		"retried":             {func(s *transfer.State) { s.Phase, s.Finished = transfer.PhaseQueued, time.Time{} }, false},
+		"an upload":           {func(s *transfer.State) { s.Spec.Direction = request.Upload }, false},
+		"in a group":          {func(s *transfer.State) { s.Spec.Group = "g" }, false},
+		"in a completion":     {func(s *transfer.State) { s.Spec.CompletionGroup = "g" }, false},
+		"with notifications":  {func(s *transfer.State) { s.Spec.Notifications = []request.Notification{{Channel: "c"}} }, false},
+		"with kept parts":     {func(s *transfer.State) { s.Garbage = []transfer.UploadRef{{Name: "n", ID: "i"}} }, false},
+		"with unknown parts":  {func(s *transfer.State) { s.MaybeBegun = true }, false},
+		"while it is deleted": {func(s *transfer.State) { s.Purging = true }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			finished := time.Unix(1_700_000_000, 0)
+			state := transfer.State{
+				Phase: transfer.PhaseCompleted, Finished: finished,
+				Spec: request.Spec{ID: "a", Direction: request.Download, Destination: destination},
+			}
+			var ended Ended
+			see := func() {
+				raw, _, err := record.NewTransfer("a").Encode(&state, &recordpb.Owner{Node: "n1"}, 1, actorstest.Sealer{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				ended.Update(key, raw)
+			}
+			see()
+			c.change(&state)
+			see()
+			var to []string
+			ended.EachTo([]string{"file:///other", destination}, func(key string) { to = append(to, key) })
+			if ended.Has(key) != c.want || len(to) == 1 != c.want || ended.Finished(key).Equal(finished) != c.want {
+				t.Errorf("ended is %v, to its destination %v, at %v", ended.Has(key), to, ended.Finished(key))
+			}
+			if ended.Update(key, nil); ended.Len() > 0 {
+				t.Error("it is there although it was deleted")
+			}
+		})
+	}
+}

@@ -1,0 +1,196 @@
+package index
+
+import (
+	"time"
+	"unique"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// Entry is what a node keeps in memory of a transfer. There may be a million of them. Fields that
+// matter after the end of a transfer are also in its [Summary].
+type Entry struct {
+	ID string
+	// common has values that many transfers share, which are in memory only once.
+	common unique.Handle[common]
+	// created and finished are times in nanoseconds since 1970, 0 for none.
+	created, finished int64
+	// size is the size of the content in bytes, negative if it is not known.
+	size int64
+	// Destination is the key of the destination, to which only one live transfer may write, "" for
+	// none.
+	Destination string
+	// urls is the text for searches, besides Destination.
+	urls      string
+	NotBefore time.Time
+	// WakeAt is when a paused transfer has something to do, zero for never.
+	WakeAt time.Time
+	// Fault is why the record is invalid, or nil.
+	Fault *errcode.Error
+	// Waits: it is paused until it may run; AwaitsClient: it may run only while a client follows
+	// it.
+	Waits, AwaitsClient bool
+	// acknowledged: a user has acknowledged its end.
+	acknowledged bool
+	// WantsSlot: it waits to run; Started: it was running before. NeedsCleanup: it has ended,
+	// but something is left to remove.
+	WantsSlot, Started, NeedsCleanup bool
+	// Turn: its transfer group lets it run; Joined: its completion group is known to count it.
+	Turn, Joined bool
+}
+
+// common has values that many transfers share.
+type common struct {
+	Kind
+	priority request.Priority
+	// host is the server's name, for limits.
+	host                   string
+	group, completionGroup string
+	// attention is the code of the error for which a user is needed, "" for none.
+	attention errcode.Code
+	// labels are as [request.LabelText] writes them.
+	labels string
+	// untouched: it has made no request, and does not depend on being followed.
+	untouched bool
+}
+
+// EntryOf returns the entry for a transfer.
+func EntryOf(s *transfer.State) Entry {
+	return Entry{
+		ID: s.Spec.ID,
+		common: unique.Make(common{
+			Kind: Kind{s.Phase.Status(), s.Spec.Direction}, priority: s.Spec.Priority, host: places.Host(s.Spec.RemoteURL()),
+			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
+			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
+		}),
+		created: nanoseconds(s.Created), finished: nanoseconds(s.Finished), size: s.Size(),
+		Destination: DestinationKey(&s.Spec), urls: searchable(&s.Spec), NotBefore: s.NotBefore, WakeAt: s.WakeAt(),
+		Waits: s.Waits(), AwaitsClient: s.Waits() && s.Spec.WhileAttached, acknowledged: !s.Acknowledged.IsZero(),
+		WantsSlot:    !s.Phase.Terminal() && s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseIdle,
+		NeedsCleanup: s.Phase.Terminal() && !s.Settled(),
+		Joined:       s.Spec.CompletionGroup == "" || s.Attempts > 0,
+	}
+}
+
+// nanoseconds returns a time in nanoseconds since 1970, 0 for none.
+func nanoseconds(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixNano()
+}
+
+// timeOf is the inverse of nanoseconds.
+func timeOf(nanoseconds int64) time.Time {
+	if nanoseconds == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanoseconds)
+}
+
+// DestinationKey returns the key of a download's destination, to which only one live transfer may
+// write. It is "" for an upload: two may go to the same URL.
+func DestinationKey(s *request.Spec) string {
+	if s.Direction == request.Upload {
+		return ""
+	}
+	return s.DestinationAccount.S3.Qualify(s.Destination)
+}
+
+// Kind returns status and direction of the transfer.
+func (e *Entry) Kind() Kind { return e.common.Value().Kind }
+
+// Phase returns the phase of the transfer, as far as its status shows it.
+func (e *Entry) Phase() transfer.Phase { return transfer.Phase(e.common.Value().Status) }
+
+// Priority is that of the transfer.
+func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
+
+// Host is the server's name, for limits.
+func (e *Entry) Host() string { return e.common.Value().host }
+
+// Group is the transfer group, "" for none.
+func (e *Entry) Group() string { return e.common.Value().group }
+
+// CompletionGroup is the completion group, "" for none.
+func (e *Entry) CompletionGroup() string { return e.common.Value().completionGroup }
+
+// Created is when the transfer was created.
+func (e *Entry) Created() time.Time { return timeOf(e.created) }
+
+// Finished is when the transfer ended, zero while it has not.
+func (e *Entry) Finished() time.Time { return timeOf(e.finished) }
+
+// Terminal reports whether a transfer has ended.
+func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
+
+// Runs reports whether a transfer has a slot and uses it.
+func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
+
+// JustQueued reports whether a transfer waits for its first slot, and needs no follower for that.
+func (e *Entry) JustQueued() bool {
+	return e.Phase() == transfer.PhaseQueued && e.common.Value().untouched
+}
+
+// Member returns the transfer as a member of its groups.
+func (e *Entry) Member() message.Member {
+	c := e.common.Value()
+	return message.Member{
+		ID: e.ID, Phase: transfer.Phase(c.Status), Priority: c.priority, Created: e.Created(), NotBefore: e.NotBefore,
+		Group: c.group, CompletionGroup: c.completionGroup, Turn: e.Turn,
+	}
+}
+
+// SetPhase changes the phase.
+func (e *Entry) SetPhase(phase transfer.Phase) {
+	c := e.common.Value()
+	c.Status = phase.Status()
+	e.common = unique.Make(c)
+}
+
+// Requeue changes a running transfer to a queued one that was started before.
+func (e *Entry) Requeue() {
+	switch e.Phase() {
+	case transfer.PhaseRunning, transfer.PhaseVerifying:
+		e.SetPhase(transfer.PhaseQueued)
+		e.Started = true
+	}
+}
+
+// Pause changes a transfer that would run, now or later, to a paused one.
+func (e *Entry) Pause() {
+	if e.WantsSlot {
+		e.SetPhase(transfer.PhasePaused)
+		e.WantsSlot, e.Turn = false, false
+	}
+	e.WakeAt, e.AwaitsClient = time.Time{}, false
+}
+
+// Fail changes a transfer to a failed one that needs a user.
+func (e *Entry) Fail(why errcode.Code) {
+	c := e.common.Value()
+	c.Status, c.attention = transfer.PhaseFailed.Status(), why
+	e.common, e.WantsSlot = unique.Make(c), false
+}
+
+// FaultyEntry returns the entry for a transfer with an invalid record.
+func FaultyEntry(id string, fault *errcode.Error) Entry {
+	return Entry{
+		ID: id, size: content.UnknownSize, Fault: fault,
+		common: unique.Make(common{Kind: Kind{transfer.PhaseFailed.Status(), request.Download}, attention: fault.Code}),
+	}
+}
+
+// Brief returns a snapshot with the fields of the entry. Its destination is the [DestinationKey].
+func (e *Entry) Brief() *record.Snapshot {
+	return &record.Snapshot{State: transfer.State{
+		Spec:  request.Spec{ID: e.ID, Direction: e.Kind().Direction, Destination: e.Destination, Size: e.size},
+		Phase: e.Phase(), Created: e.Created(), Finished: e.Finished(),
+	}}
+}

@@ -1,0 +1,31 @@
+package index
+
+import (
+	"testing"
+
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+func TestClaims(t *testing.T) {
+	x := NewIndex(nil)
+	writes := func(want string) {
+		t.Helper()
+		if got := x.Writer("file:///f"); got != want {
+			t.Errorf("%q writes, want %q", got, want)
+		}
+	}
+	writes("")
+	old := EntryOf(&transfer.State{Spec: request.Spec{ID: "old", Direction: request.Download, Destination: "file:///f"}})
+	x.Put(&old)
+	writes("old")
+	// The shard of the old one is on its way to another node: its entry says nothing any more.
+	x.Claim("file:///f", "new")
+	writes("new")
+	x.Claim("file:///f", "late")
+	writes("new")
+	x.Release("file:///f", "late")
+	writes("new")
+	x.Release("file:///f", "new")
+	writes("old")
+}

@@ -1,0 +1,121 @@
+package index
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/request"
+)
+
+// Compare compares two positions in the order of the query.
+func (q *Query) Compare(a, b Cursor) int {
+	if q.Descending {
+		a, b = b, a
+	}
+	return a.Compare(b)
+}
+
+// Kind groups entries in the catalog and in counts.
+type Kind struct {
+	Status    string
+	Direction request.Direction
+}
+
+// matches reports whether a query selects entries of a kind.
+func (k Kind) matches(q *Query) bool {
+	return (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
+}
+
+// Matches reports whether a query selects an entry.
+func (e *Entry) Matches(q *Query) bool {
+	switch c := e.common.Value(); {
+	case !c.matches(q),
+		q.Group != "" && q.Group != c.group,
+		q.CompletionGroup != "" && q.CompletionGroup != c.completionGroup,
+		q.Unacknowledged && e.acknowledged,
+		q.NeedsAttention && c.attention == "",
+		q.AttentionCode != "" && q.AttentionCode != string(c.attention),
+		q.Destination != "" && q.Destination != e.Destination,
+		len(q.Destinations) > 0 && !slices.Contains(q.Destinations, e.Destination):
+		return false
+	}
+	for key, value := range q.Labels {
+		if !request.HasLabel(e.common.Value().labels, key, value) {
+			return false
+		}
+	}
+	return q.Search == "" || containsFold(e.ID, q.Search) || containsFold(e.urls, q.Search) || containsFold(e.Destination, q.Search)
+}
+
+// containsFold is a case-insensitive strings.Contains without a copy.
+func containsFold(s, part string) bool {
+	const anyCase = 0x20 // the bit in which letters of ASCII differ
+	for i := 0; i+len(part) <= len(s); i++ {
+		// Where letters beyond ASCII fold to others, their first bytes may differ.
+		if (s[i]|anyCase == part[0]|anyCase || s[i] >= utf8.RuneSelf) && strings.EqualFold(s[i:i+len(part)], part) {
+			return true
+		}
+	}
+	return false
+}
+
+// Follows reports whether an entry comes behind the last page.
+func (e *Entry) Follows(q *Query) bool {
+	return q.After == (Cursor{}) || q.Compare(PlaceOf(e, q.Order), q.After) > 0
+}
+
+// Name implements [CatalogEntry].
+func (e *Entry) Name() string { return e.ID }
+
+// Key implements [CatalogEntry].
+func (e *Entry) Key(by Order) int64 { return keyOf(by, e.created, e.finished, e.size) }
+
+func keyOf(by Order, created, finished, size int64) int64 {
+	switch by {
+	case ByCreation:
+		return created
+	case ByEnd:
+		return finished
+	case BySize:
+		return size
+	}
+	return 0
+}
+
+// CursorOf returns the position of a transfer in a list.
+func CursorOf(s *transfer.State, by Order) Cursor {
+	return Cursor{Key: keyOf(by, nanoseconds(s.Created), nanoseconds(s.Finished), s.Size()), ID: s.Spec.ID}
+}
+
+// Sort sorts transfers in the order of a query.
+func Sort(snapshots []*record.Snapshot, q *Query) {
+	slices.SortFunc(snapshots, func(a, b *record.Snapshot) int {
+		return q.Compare(CursorOf(&a.State, q.Order), CursorOf(&b.State, q.Order))
+	})
+}
+
+// searchable returns the text for searches, without the id and a download's destination.
+func searchable(s *request.Spec) string {
+	if s.Direction == request.Upload {
+		return locator.ShownLocation(s.Destination) + "\n" + locator.ShownLocation(s.Source)
+	}
+	return locator.ShownLocation(s.Source)
+}
+
+// attentionOf returns the code of the error for which a user is needed, "" for none.
+func attentionOf(s *transfer.State) errcode.Code {
+	failed := s.Phase == transfer.PhaseFailed && s.Acknowledged.IsZero()
+	if !failed && !(s.Phase == transfer.PhasePaused && slices.Contains(s.Pauses, transfer.PauseRecoverableError)) {
+		return ""
+	}
+	if s.Err == nil {
+		return errcode.Internal
+	}
+	return cmp.Or(s.Err.Code, errcode.Internal)
+}

@@ -1,0 +1,102 @@
+package index
+
+import (
+	"hash/maphash"
+	"strings"
+)
+
+// term is a value by which transfers are selected: a label, a group, or that they need a user.
+type term struct{ field, value string }
+
+// The fields of terms.
+const (
+	fieldLabel           = "label"
+	fieldGroup           = "group"
+	fieldCompletionGroup = "completion group"
+	fieldAttention       = "attention"
+)
+
+// terms returns the terms under which an entry is found.
+func (e *Entry) terms() []term {
+	c := e.common.Value()
+	terms := fixedTerms(c.group, c.completionGroup, c.attention != "")
+	for label := range strings.SplitSeq(c.labels, "\n") {
+		if label != "" {
+			terms = append(terms, term{fieldLabel, label})
+		}
+	}
+	return terms
+}
+
+// terms returns terms that every match of a query has.
+func (q *Query) terms() []term {
+	terms := fixedTerms(q.Group, q.CompletionGroup, q.NeedsAttention || q.AttentionCode != "")
+	for key, value := range q.Labels {
+		if value != "" { // else transfers without the label match, too
+			terms = append(terms, term{fieldLabel, key + "=" + value})
+		}
+	}
+	return terms
+}
+
+func fixedTerms(group, completionGroup string, attention bool) []term {
+	var terms []term
+	if group != "" {
+		terms = append(terms, term{fieldGroup, group})
+	}
+	if completionGroup != "" {
+		terms = append(terms, term{fieldCompletionGroup, completionGroup})
+	}
+	if attention {
+		terms = append(terms, term{field: fieldAttention})
+	}
+	return terms
+}
+
+// termBuckets bounds the number of catalogs: each transfer may have a label of its own, and a
+// catalog for it would take as much memory as the transfer.
+const termBuckets = 1024
+
+var termSeed = maphash.MakeSeed()
+
+func (t term) bucket() uint64 { return maphash.Comparable(termSeed, t) % termBuckets }
+
+type entryCatalog = catalog[Kind, *Entry]
+
+func newCatalog() *entryCatalog {
+	return NewCatalog[Kind](func(id string) *Entry { return &Entry{ID: id} })
+}
+
+// termIndex has the entries by the buckets of their terms. Terms may share a bucket, so what is
+// found must be compared with the query.
+type termIndex map[uint64]*entryCatalog
+
+func (x termIndex) add(e *Entry) {
+	for _, t := range e.terms() {
+		n := t.bucket()
+		if x[n] == nil {
+			x[n] = newCatalog()
+		}
+		x[n].add(e.Kind(), e)
+	}
+}
+
+func (x termIndex) remove(e *Entry) {
+	for _, t := range e.terms() {
+		x[t.bucket()].Remove(e.Kind(), e)
+	}
+}
+
+// narrow returns the smallest catalog that has all matches of a query.
+func (x termIndex) narrow(all *entryCatalog, q *Query) *entryCatalog {
+	smallest := all
+	for _, t := range q.terms() {
+		switch c := x[t.bucket()]; {
+		case c == nil:
+			return newCatalog()
+		case c.Len() < smallest.Len():
+			smallest = c
+		}
+	}
+	return smallest
+}

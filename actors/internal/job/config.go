@@ -1,0 +1,100 @@
+package job
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// Config is the configuration that all running transfers of a node share.
+type Config struct {
+	// Self is this incarnation of the node, and Started when it started; Alone: it has no cluster.
+	Self    ownership.Owner
+	Started time.Time
+	Alone   bool
+	// OnDemand: transfers of an earlier incarnation are paused until a user resumes them.
+	OnDemand bool
+	// Checkpoint is the shortest time between two records of progress, whatever the destination.
+	Checkpoint time.Duration
+	Records    *record.Store
+	Stores     places.Stores
+	// Resolver may be nil.
+	Resolver Resolver
+	Meter    Meter
+	Logger   *slog.Logger
+	// Tracer creates spans for the work on transfers; nil for none.
+	Tracer trace.Tracer
+	Random func() float64
+	// HasOtherOwner reports whether a transfer still belongs to another owner.
+	HasOtherOwner func(ctx context.Context, rec *record.Transfer) bool
+	// AwaitLease returns when the node holds its lease, and fails if this incarnation has ended; it
+	// may be nil.
+	AwaitLease func(ctx context.Context) error
+	// Died reports whether an incarnation that has ended may have died. With OnDemand, only the
+	// incarnation Crashed has.
+	Died    func(ctx context.Context, node, incarnation string) bool
+	Crashed string
+	// Trials has capacity 1, and an element while a transfer is on trial.
+	Trials chan struct{}
+	// NewScope returns the scope for an actor of this incarnation.
+	NewScope func() *owner.Scope
+	// Admission is the actor that grants slots.
+	Admission *actor.PID
+	// Syncing has an element for each small file that is being synced without a slot; its capacity
+	// is their limit.
+	Syncing chan struct{}
+	// Links have the limits that all transfers share.
+	Links *admission.Links
+	// Shortage returns what the node lacks for a transfer, "" for nothing; it may be nil.
+	Shortage func(spec *request.Spec) string
+	// Cordoned reports whether the node must not start new transfers.
+	Cordoned func() bool
+	// Readers connects readers with downloads that run here.
+	Readers *fetch.Readers
+	// Share returns the source of a transfer, which may copy the bytes of another transfer, and
+	// calls copies when that starts and ends; nil if transfers do not share.
+	Share func(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend
+	// LastType returns the Content-Type of the last completed download to the destination of a
+	// spec, "" if none is known; it may be nil.
+	LastType func(ctx context.Context, spec *request.Spec) string
+	// Publish delivers a snapshot to watchers. It must not be changed any more.
+	Publish func(id string, s *record.Snapshot)
+	// CreateTask records a task if there is none with its id.
+	CreateTask func(ctx context.Context, state *task.State) error
+	// Spool has the sources that were written for one transfer only.
+	Spool *places.Spool
+	// DropTimeout is the timeout for removing such a source.
+	DropTimeout time.Duration
+}
+
+// Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and
+// must not block.
+type Meter interface {
+	// Received counts bytes from sources, Refetched those that had to be fetched again (reason:
+	// "retry", "restart", "takeover"). Sent counts bytes of uploads, including repeated ones.
+	Received(host string, n int64)
+	Sent(host string, n int64)
+	// HostFailed counts a failed request; wait is how long the host asked for no requests.
+	HostFailed(host string, wait time.Duration)
+	Refetched(reason string, n int64)
+	// Takeover counts a transfer that was claimed from another owner (reason: "restart", ...), and
+	// how long after the start of the node it ran again.
+	Takeover(reason string, after time.Duration)
+	// Waited records how long a transfer waited for a slot, Ended how one ended.
+	Waited(priority request.Priority, d time.Duration)
+	Ended(e End)
+}

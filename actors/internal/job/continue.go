@@ -1,0 +1,61 @@
+package job
+
+import (
+	"context"
+	"log/slog"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// firstBytes are the first bytes of the content that another program has stored.
+type firstBytes struct {
+	*fetch.Prefixed
+	// owned: they are at the destination, and must not be replaced by other content.
+	owned bool
+	log   *slog.Logger
+}
+
+// firstBytes sets the source of the next requests, which reads the first bytes from the store if
+// there are any.
+func (t *job) firstBytes() firstBytes {
+	spec := &t.state.Spec
+	t.source = t.cfg.Stores.Source(spec)
+	store := t.cfg.Stores.Of(spec, spec.ContinueFrom)
+	if !t.state.UsesFirstBytes() || store == nil {
+		return firstBytes{}
+	}
+	p := &fetch.Prefixed{Backend: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum()}
+	t.source = p
+	return firstBytes{Prefixed: p, owned: spec.ContinuesDestination(), log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
+}
+
+// confirm checks whether the source has the same first bytes. It returns an event if the request
+// must not be made.
+func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.Event {
+	if f.Prefixed == nil {
+		return nil
+	}
+	confirmed, err := f.Confirm(ctx, *req)
+	if err != nil {
+		failed := record.AsError(err)
+		if !req.Whole || failed.Code.Class() != errcode.Permanent {
+			return transfer.OpenFailed{Err: failed}
+		}
+	}
+	switch {
+	case confirmed:
+		req.Whole = false
+	case f.owned:
+		return transfer.StoreFailed{Exists: true, Err: &errcode.Error{
+			Code: errcode.DestExists, Message: "the destination exists, and the server does not confirm that it is the beginning of the content",
+		}}
+	default:
+		f.log.InfoContext(ctx, "the first bytes are fetched too: the server does not confirm those that are there")
+	}
+	return nil
+}

@@ -1,0 +1,124 @@
+package job
+
+import (
+	"context"
+	"io"
+	"net/http" //nolint:depguard // its words only: no request is made here
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/send"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/request"
+)
+
+// Effects on the source of a copy between two servers.
+
+// sourceRequest returns a request for the whole source, with the headers and network settings of
+// that end alone.
+func (t *job) sourceRequest() backend.Request {
+	spec := &t.state.Spec
+	return backend.Request{
+		URL: spec.Source, Method: http.MethodGet, Headers: spec.SourceHeaders, Network: spec.SourceNetwork,
+		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "",
+	}
+}
+
+// openSource opens the source. The run keeps the response for whoever reads the content first.
+func (t *job) openSource(ctx actor.Context, e transfer.Open) {
+	run, source, spool := t.run, t.cfg.Stores.Source(&t.state.Spec), t.cfg.Spool.URLFor(&t.state)
+	req, page := t.sourceRequest(), t.pageCheck(e.URL)
+	req.Whole = e.Whole
+	// The file that the copy replaces is on a server, and is not examined.
+	page.spec.Headers, page.spec.IfExists, page.spec.Destination = req.Headers, request.IfExistsFail, t.state.SendURL()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp, err := run.Open(c, source, req)
+		if err != nil {
+			return transfer.OpenFailed{Err: send.SourceError(err)}
+		}
+		ev := page.judge(c, resp, transfer.Opened{
+			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Ranges: resp.Ranges, Checksum: resp.Checksum, Spool: spool,
+		})
+		if !run.Keep(resp) {
+			return nil
+		}
+		return ev
+	})
+}
+
+// spoolSource stores the body of the response that the run has kept.
+func (t *job) spoolSource(ctx actor.Context) {
+	run, spooled, received := t.run, t.cfg.Spool.CopyOf(&t.state), t.received()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp := run.Take()
+		if resp == nil {
+			return nil // the run was stopped
+		}
+		defer func() { _ = resp.Body.Close() }()
+		if spooled == nil {
+			return transfer.StoreFailed{Err: errcode.Errorf(errcode.StoreInvalid, "this node has no store for the spool folder")}
+		}
+		pin, err := spooled.Write(c, &spoolReader{body: resp.Body, run: run, received: received})
+		run.RemoveInFlight(run.InFlight())
+		switch {
+		case err == nil:
+			return transfer.SourceSpooled{Pin: pin, ReportedSize: resp.ReportedSize}
+		case run.Finishing():
+			return nil
+		case storage.KindOf(err) != "":
+			return transfer.StoreFailed{Err: record.StoreError(err)}
+		case record.AsError(err).Code.Class() == errcode.Restart:
+			return transfer.BodyLost{Err: send.SourceError(err)}
+		}
+		return transfer.OpenFailed{Err: send.SourceError(err)}
+	})
+}
+
+// spoolReader counts and limits the bytes that are spooled.
+type spoolReader struct {
+	body     io.Reader
+	run      *fetch.Run
+	received func(n int64)
+}
+
+func (r *spoolReader) Read(p []byte) (int, error) {
+	if r.run.Finishing() { // another node starts again at the first byte
+		return 0, errcode.Errorf(errcode.ShuttingDown, "this node is giving up the transfer")
+	}
+	r.run.AwaitSource(1)
+	n, err := r.body.Read(p[:r.run.ChunkSize(len(p))])
+	r.run.AwaitSource(-1)
+	r.received(int64(n))
+	if waitErr := r.run.Sent(n); err == nil {
+		err = waitErr
+	}
+	return n, err
+}
+
+// received returns a function that counts bytes from the source.
+func (t *job) received() func(n int64) {
+	host := places.Host(t.state.Spec.Source)
+	return func(n int64) { t.cfg.Meter.Received(host, n) }
+}
+
+// copySource returns what a copy sends: the spooled content, or else the file on the server.
+func (t *job) copySource(run *fetch.Run) send.Source {
+	s := &t.state
+	if !s.Gen.Resumable {
+		return &send.Pinned{
+			Store: t.cfg.Stores.Of(&s.Spec, s.Spool), Name: locator.NameInStore(s.Spool), Pin: s.Gen.SpoolPin,
+			What: "the spooled source", StoreError: record.StoreError,
+		}
+	}
+	req := t.sourceRequest()
+	req.Size, req.Validator = s.Spec.ContentSize(), s.Gen.Validator
+	return &send.Remote{Backend: t.cfg.Stores.Source(&s.Spec), Request: req, Run: run, Received: t.received()}
+}

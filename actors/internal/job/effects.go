@@ -1,0 +1,395 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http" //nolint:depguard // its words only: no request is made here
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/content"
+	"godwit/transfer/locator"
+	"godwit/transfer/parts"
+	"godwit/transfer/request"
+)
+
+// Execute implements owner.Logic.
+func (t *job) Execute(ctx actor.Context, e any) {
+	if t.carryOutSending(ctx, e) {
+		return
+	}
+	switch e := e.(type) {
+	case transfer.Persist:
+		t.persist(ctx, false)
+	case transfer.Open:
+		if !t.describeSource(ctx, e) {
+			t.open(ctx, e)
+		}
+	case transfer.CheckSource:
+		t.checkSource(ctx)
+	case transfer.CheckDestination:
+		t.checkDestination(ctx)
+	case transfer.Begin:
+		t.begin(ctx, e)
+	case transfer.ListParts:
+		t.listParts(ctx, e)
+	case transfer.Fetch:
+		t.fetch(ctx)
+	case stopping:
+		t.awaitStopped(ctx, e.run)
+	case transfer.Digest:
+		t.digest(ctx, e)
+	case transfer.Complete:
+		t.complete(ctx, e)
+	case transfer.Remove:
+		t.remove(ctx, e)
+	case transfer.Announce:
+		t.announce(ctx)
+	case transfer.Resolve:
+		t.resolve(ctx)
+	case transfer.Delete:
+		t.removeRecord(ctx)
+	case transfer.Queue:
+		t.queue(ctx, e)
+	case transfer.Release:
+		t.stopAwaitingTrial()
+		if !t.endSyncing() {
+			ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+		}
+	case transfer.After:
+		t.Later(ctx, e.Delay, &effectDue{e.Effect})
+	case endTrial:
+		e.trial.end()
+	case stopSelf:
+		t.release(ctx)
+	}
+}
+
+// queue requests a slot, or the turn that is needed before.
+func (t *job) queue(ctx actor.Context, e transfer.Queue) {
+	if t.state.Spec.Group != "" {
+		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
+		return
+	}
+	ctx.Send(t.cfg.Admission, &admission.Request{
+		ID: t.ID, ReplyTo: t.Reports, Host: places.Host(t.state.Spec.RemoteURL()),
+		Priority: t.state.Spec.Priority, Rank: request.Rank(t.state.Spec.Priority, t.state.Created), Started: hasRun(&t.state), NotBefore: e.NotBefore,
+	})
+}
+
+// persist writes the record. Pending effects wait for it.
+func (t *job) persist(ctx actor.Context, releasing bool) {
+	for len(t.Pending) > 0 && t.Pending[0] == any(transfer.Persist{}) {
+		t.Pending = t.Pending[1:]
+	}
+	owner := t.cfg.Self.Record()
+	owner.Released = releasing
+	body, env, err := t.rec.Encode(&t.state, owner, t.epoch, t.cfg.Records.Sealer)
+	if err != nil {
+		panic(err)
+	}
+	key, version, phase := t.rec.Key, t.rec.Version, t.state.Phase
+	syncParts, dropSource := t.syncParts(ctx), t.dropSource()
+	priority := storage.PriorityNormal
+	if !releasing && t.onlyProgressed() {
+		priority = storage.PriorityProgress
+	}
+	t.Await(ctx, func(c context.Context) any {
+		syncParts(c)
+		v, err := t.cfg.Records.Write(storage.WithPriority(c, priority), key, version, body)
+		if err != nil && !errors.Is(err, record.ErrFenced) {
+			return nil // the actor is being stopped
+		}
+		if err == nil {
+			dropSource(c)
+		}
+		return &recordSaved{env: env, ver: v, phase: phase, released: releasing, fenced: err != nil}
+	})
+}
+
+// onlyProgressed reports whether the next write records progress for which nothing waits.
+func (t *job) onlyProgressed() bool {
+	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
+	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
+}
+
+// syncParts returns a function that syncs the stored parts before they are recorded. If some could
+// not be written, the parts are listed again.
+func (t *job) syncParts(ctx actor.Context) func(context.Context) {
+	up := t.state.Gen.Upload
+	if !t.partsKnown || t.state.Phase.Terminal() || t.state.Phase == transfer.PhaseCompleting || up == (transfer.UploadRef{}) || t.state.Gen.Ledger.Bytes() == 0 {
+		return func(context.Context) {}
+	}
+	store, report := t.store(), t.Reporter(ctx)
+	return func(c context.Context) {
+		err := store.Sync(c, storage.Upload(up))
+		if kind := storage.KindOf(err); kind == storage.ErrPartLost || kind == storage.ErrFull {
+			report(&eventReported{event: storeFailed(err)})
+		}
+	}
+}
+
+func (t *job) onSaved(ctx actor.Context, msg *recordSaved) {
+	switch {
+	case msg.fenced:
+		t.fenced(ctx)
+	case msg.released:
+		t.released(ctx)
+	default:
+		t.rec.Wrote(msg.env, msg.ver)
+		if msg.phase.Terminal() && t.ending != nil {
+			t.cfg.ReportEnd(*t.ending)
+			t.ending = nil
+		}
+		t.recorded = msg.phase
+		t.publishRecorded(ctx)
+	}
+}
+
+// fenced stops the actor's work: another owner has the record.
+func (t *job) fenced(ctx actor.Context) {
+	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
+	t.run.Stop()
+	t.Lose(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
+	t.refusePurgers(ctx, record.OwnedElsewhere(t.cfg.Alone, t.ID))
+	ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
+	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
+}
+
+// runWork runs I/O whose result is an event of the current run.
+func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
+	run := t.run
+	done := run.Begin()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		ev := work(run.Context())
+		if run.Context().Err() != nil || ev == nil {
+			return nil
+		}
+		return &eventReported{run: run, event: ev}
+	})
+}
+
+func (t *job) open(ctx actor.Context, e transfer.Open) {
+	t.useLinks()
+	run := t.run
+	req := RequestFor(&t.state, e.URL, e.Offset, content.UnknownSize)
+	req.Whole = e.Whole
+	if e.Offset > 0 {
+		req.Size = t.state.Gen.Plan.Size
+	}
+	if e.Offset > 0 && !t.state.Spec.HasChecksum() { // else the digest decides whether the answer belongs to what is stored
+		req.Validator = t.state.Gen.Validator
+	}
+	body, first, page := t.storedBody(), t.firstBytes(), t.pageCheck(e.URL)
+	source := t.share(ctx)
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		body.sendWith(c, &req)
+		if ev := first.confirm(c, &req); ev != nil {
+			return ev
+		}
+		resp, err := run.Open(c, source, req)
+		if err != nil {
+			return body.failed(err)
+		}
+		ev := page.judge(c, resp, transfer.Opened{
+			Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: resp.Offset, Ranges: resp.Ranges,
+			Entire: !resp.Stored && resp.Offset == 0 && resp.Length == resp.Size, Checksum: resp.Checksum, ReportedSize: resp.ReportedSize,
+		})
+		if !run.Keep(resp) {
+			return nil
+		}
+		return ev
+	})
+}
+
+// checkSource asks whether the source still has the version of the stored bytes.
+func (t *job) checkSource(ctx actor.Context) {
+	run, source := t.run, t.cfg.Stores.Source(&t.state.Spec)
+	req := RequestFor(&t.state, t.state.SourceURL(), 0, 0)
+	req.Size, req.Validator = t.state.Gen.Plan.Size, t.state.Gen.Validator
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp, err := run.Open(c, source, req)
+		if err == nil {
+			_ = resp.Body.Close() // it has no bytes
+			return transfer.SourceChecked{}
+		}
+		return transfer.SourceChecked{Err: record.AsError(err)}
+	})
+}
+
+// RequestFor returns a request for length bytes from offset on. The endpoint decides which of the
+// user's headers are sent.
+func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
+	return backend.Request{
+		URL: url, Method: s.Spec.Method, Headers: s.Spec.Headers, Home: s.Spec.Source, Network: s.Spec.Network, Body: s.Spec.Body,
+		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "",
+	}
+}
+
+func (t *job) checkDestination(ctx actor.Context) {
+	store, name := t.store(), places.Name(t.state.Spec.Destination)
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		switch _, err := store.Stat(c, name); {
+		case err == nil:
+			return transfer.DestinationExists{}
+		case places.IsFree(err):
+			return transfer.DestinationFree{}
+		default:
+			return storeFailed(err)
+		}
+	})
+}
+
+func (t *job) begin(ctx actor.Context, e transfer.Begin) {
+	store, name := t.store(), places.Name(t.state.Spec.Destination)
+	opts := storage.BeginOptions{
+		Token: e.Token, Size: e.Size, Retry: e.Retry, Since: e.Since, Replace: t.state.Spec.Replaces(), ContentType: t.run.ContentType(),
+		Header: objectHeader(&t.state.Spec), NoCRC64: t.state.Gen.ServerSide,
+	}
+	do := t.runWork
+	if t.state.Phase.Terminal() { // it is looked for, to be removed
+		do = t.cleanUp
+	}
+	do(ctx, func(c context.Context) transfer.Event {
+		up, err := store.Begin(c, name, opts)
+		if err != nil {
+			return storeFailed(err)
+		}
+		return transfer.Begun{Upload: transfer.UploadRef{Name: up.Name, ID: up.ID}}
+	})
+}
+
+// objectHeader returns the headers that the object is stored with.
+func objectHeader(spec *request.Spec) http.Header {
+	header := http.Header{}
+	for _, h := range spec.ObjectHeaders {
+		header.Set(h.Name, h.Value)
+	}
+	return header
+}
+
+func (t *job) listParts(ctx actor.Context, e transfer.ListParts) {
+	store, recorded := t.store(), t.state.Gen.Ledger.Parts()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		found, err := store.ListParts(c, storage.Upload(e.Upload))
+		if errors.Is(err, storage.ErrNotPermitted) {
+			// The store checks the parts when they are published.
+			return transfer.PartsFound{Parts: recorded}
+		}
+		if err != nil {
+			return storeFailed(err)
+		}
+		stored := make([]parts.Part, len(found))
+		for i, p := range found {
+			stored[i] = parts.Part(p)
+		}
+		return transfer.PartsFound{Parts: stored}
+	})
+}
+
+func (t *job) digest(ctx actor.Context, e transfer.Digest) {
+	store, size, digests := t.store(), t.state.Gen.Plan.Size, t.state.Digests()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		body, err := store.ReadBack(c, storage.Upload(e.Upload), size)
+		if err != nil {
+			return storeFailed(err)
+		}
+		defer func() { _ = body.Close() }()
+		h := content.NewDigester(digests...)
+		if _, err := io.CopyBuffer(h, readerOnly{body}, make([]byte, storage.StreamBuffer)); err != nil {
+			return storeFailed(err)
+		}
+		sum, other := h.Sums()
+		return transfer.Digested{SHA256: sum, Other: other}
+	})
+}
+
+// readerOnly hides other methods, so that io.CopyBuffer uses its buffer.
+type readerOnly struct{ io.Reader }
+
+func (t *job) complete(ctx actor.Context, e transfer.Complete) {
+	if t.state.Phase != transfer.PhaseCompleting {
+		return
+	}
+	store := t.store()
+	opts := storage.CompleteOptions{Token: e.Token, Size: e.Size, Replace: e.Replace, Check: e.Check, Header: objectHeader(&t.state.Spec)}
+	if opts.NoCRC64 = t.state.Gen.ServerSide; opts.NoCRC64 && e.Upload == (transfer.UploadRef{}) {
+		t.copyFile(ctx, opts)
+		return
+	}
+	if t.state.Spec.RemoteTime {
+		opts.ModTime = t.state.Gen.Validator.Modified()
+	}
+	parts := make([]storage.Part, len(e.Parts))
+	for i, p := range e.Parts {
+		parts[i] = storage.Part(p)
+		opts.CRC64 = storage.CombineCRC64(opts.CRC64, p.CRC64, p.Size)
+	}
+	mismatch, memory, name := t.state.CompareCRC64(opts.CRC64), t.memory, places.Name(t.state.Spec.Destination)
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if mismatch != nil {
+			return transfer.StoreFailed{Err: mismatch}
+		}
+		if e.Upload == (transfer.UploadRef{}) {
+			return put(c, memory, store, name, opts)
+		}
+		info, err := store.Complete(c, storage.Upload(e.Upload), parts, opts)
+		if err != nil {
+			return storeFailed(err)
+		}
+		return published(info, opts)
+	})
+}
+
+// fetch starts the connections.
+func (t *job) fetch(ctx actor.Context) {
+	if t.state.Gen.ServerSide {
+		t.copyParts(ctx)
+		return
+	}
+	if t.state.Gen.Upload == (transfer.UploadRef{}) {
+		t.receive(ctx)
+		return
+	}
+	run, report := t.run, t.Reporter(ctx)
+	state, host := &t.state, places.Host(t.state.SourceURL())
+	gen, req := state.Gen, RequestFor(state, state.SourceURL(), 0, content.UnknownSize)
+	gen.Ledger = state.Gen.Ledger.Clone()
+	cfg := fetch.Config{
+		Gen: gen,
+		Request: func(offset, length int64) backend.Request {
+			part := req
+			part.Offset, part.Length = offset, length
+			return part
+		},
+		Source: t.source, Store: t.store(),
+		Connections: state.MaxConnections(),
+		MayOpenOnce: locator.SchemeOf(state.SourceURL()).ReadsUnchecked(),
+		Hash:        state.HashesOnTheFly(),
+		Digests:     state.Digests(),
+		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },
+		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
+		Received:    func(n int64) { t.cfg.Meter.Received(host, n) },
+		Refetched:   t.cfg.Meter.Refetched,
+	}
+	if state.Spec.RandomAccess {
+		cfg.Readers, cfg.ID = t.cfg.Readers, t.ID
+		cfg.Serving = func() { report(&readable{}) }
+	}
+	done := run.Begin()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		fetch.Fetch(run, cfg)
+		return nil
+	})
+}

@@ -1,0 +1,109 @@
+package job
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/places"
+	"godwit/transfer"
+	"godwit/transfer/link"
+)
+
+// useLinks sets the network path for the next request.
+func (t *job) useLinks() {
+	t.path = t.cfg.Links.Path(places.Host(t.state.SourceURL()), t.state.Spec.Direction)
+	t.run.Through(t.path)
+}
+
+// mustWait pauses the transfer if it may not run now; false if it may, or cannot be interrupted
+// any more.
+func (t *job) mustWait(ctx actor.Context) bool {
+	answer := t.decide()
+	if answer.Pause == "" {
+		return false
+	}
+	_ = t.apply(ctx, transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message})
+	if !t.state.Waits() && t.path != nil {
+		t.path.Finish()
+	}
+	return t.state.Waits()
+}
+
+// decide returns whether the transfer may run.
+func (t *job) decide() link.Decision {
+	answer := t.cfg.decide(&t.state)
+	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: "no client follows it; it goes on when one does"}
+	}
+	return answer
+}
+
+// decide returns whether a transfer may run on this node.
+func (c *Config) decide(s *transfer.State) link.Decision {
+	spec, now := &s.Spec, c.Links.Now()
+	if c.Shortage != nil {
+		if why := c.Shortage(spec); why != "" {
+			return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
+		}
+	}
+	if c.Cordoned() && !s.LastRanOn(c.Self.Node) {
+		why := "the node " + c.Self.Node + " is cordoned and begins nothing new; uncordon it or another one"
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
+	}
+	if spec.Start.After(now) {
+		why := "it is to start at " + link.FormatTime(now.Local(), spec.Start.Local())
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
+	}
+	return c.Links.Decide(places.Host(s.SourceURL()), spec.Direction, spec.Cost)
+}
+
+// PauseIfMustWait pauses a new transfer that may not run yet, so that it is recorded only once and
+// needs no actor.
+func (c *Config) PauseIfMustWait(s *transfer.State) {
+	if s.Phase != transfer.PhaseQueued {
+		return
+	}
+	if answer := c.decide(s); answer.Pause != "" {
+		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
+		// It has nothing that the effects would release.
+		_, _ = s.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
+	}
+}
+
+// MayResume reports whether a transfer need not wait any more, because it waited for something
+// that another node lacked, or this one before it was restarted.
+func (c *Config) MayResume(s *transfer.State) bool {
+	return s.Waits() && !s.Spec.WhileAttached && c.decide(s).Pause == ""
+}
+
+// attachTimeout is how long a client counts after it last followed the transfer. It does so every
+// 5 s, and may be disconnected for 30 s.
+const attachTimeout = 35 * time.Second
+
+// attached reports whether a client follows the transfer. A new transfer, or one from another
+// node, is given time to be found by its clients.
+func (t *job) attached(now time.Time) bool {
+	if last := t.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
+		return true
+	}
+	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.Gained)) < attachTimeout
+}
+
+// checkLinks pauses a running transfer if it may not run any more.
+func (t *job) checkLinks(ctx actor.Context) {
+	if t.state.Phase == transfer.PhaseRunning {
+		t.mustWait(ctx)
+	}
+}
+
+// checkWait resumes a transfer that need not wait any more; false if it does not wait.
+func (t *job) checkWait(ctx actor.Context) bool {
+	if !t.state.Waits() {
+		return false
+	}
+	if !t.mustWait(ctx) {
+		_ = t.apply(ctx, transfer.MayRun{})
+	}
+	return true
+}

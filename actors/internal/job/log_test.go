@@ -1,0 +1,45 @@
+package job
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/actors/actorstest"
+	"godwit/actors/internal/places"
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+// Records of earlier versions have no server.
+func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
+	for site, want := range map[string]bool{"": true, "http://here?": false} {
+		var log bytes.Buffer
+		a := &job{cfg: &Config{
+			Meter: noMeter{}, Logger: slog.New(slog.NewTextHandler(&log, nil)),
+			Stores: places.Stores{Backends: actorstest.Backends(nil, map[string]storage.ObjectStore{"s3": atSite{site: "http://here?"}})},
+		}}
+		a.state = transfer.State{Phase: transfer.PhaseRunning, Spec: request.Spec{Destination: "s3://b/k", Site: site}}
+		a.logChange(&transfer.State{Phase: transfer.PhaseQueued})
+		if got := strings.Contains(log.String(), "level=WARN"); got != want {
+			t.Errorf("site %q: %s", site, log.String())
+		}
+	}
+}
+
+// atSite is a store that only returns its server.
+type atSite struct {
+	storage.ObjectStore
+	site string
+}
+
+func (s atSite) Site() string                       { return s.site }
+func (s atSite) At(site string) storage.ObjectStore { return atSite{site: site} }
+
+// noMeter counts nothing.
+type noMeter struct{ Meter }
+
+func (noMeter) Waited(request.Priority, time.Duration) {}

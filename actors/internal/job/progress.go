@@ -1,0 +1,81 @@
+package job
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/fetch"
+	"godwit/transfer"
+	"godwit/transfer/request"
+)
+
+const (
+	// minSample is how long a transfer runs before its speed is estimated.
+	minSample = 300 * time.Millisecond
+	// maxPartTime is how long a part may take if the transfer is to move although its destination
+	// keeps only whole parts. It is less than the time for which a moving transfer may finish them.
+	maxPartTime = 5 * time.Second
+)
+
+// firstResponse is when a run got its first response, and how many bytes were left then.
+type firstResponse struct {
+	run       *fetch.Run
+	at        time.Time
+	remaining int64
+}
+
+// reportProgress tells admission how a transfer with a slot is doing, once its server has responded
+// or accepted bytes.
+func (t *job) reportProgress(ctx actor.Context, responded bool) {
+	s, now := &t.state, time.Now()
+	if s.Phase.Status() != string(transfer.PhaseRunning) || t.syncing {
+		return
+	}
+	p := &admission.Progress{ID: t.ID, Priority: s.Spec.Priority, Size: s.Size(), Remaining: max(0, s.Size()-s.Done()-t.run.InFlight())}
+	if t.response.run != t.run {
+		if !responded && s.Phase == transfer.PhaseRunning && t.run.OnWire() == 0 {
+			return
+		}
+		t.response = firstResponse{t.run, now, p.Remaining}
+	}
+	if elapsed := now.Sub(t.response.at); elapsed >= minSample && t.resumable() {
+		perByte := elapsed.Seconds() / float64(max(1, t.response.remaining-p.Remaining))
+		timeFor := func(bytes int64) time.Duration {
+			return time.Duration(min(float64(bytes)*perByte, math.MaxInt32) * float64(time.Second))
+		}
+		// On average, the parts in flight are half complete.
+		p.Resumable = s.Traits.ReadBack || s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime
+		p.Left = timeFor(p.Remaining)
+	}
+	ctx.Send(t.cfg.Admission, p)
+}
+
+// resumable reports whether the transfer is a download that can be stopped and resumed, here or on
+// another node, without starting again and without disturbing a reader.
+func (t *job) resumable() bool {
+	s := &t.state
+	return s.Phase == transfer.PhaseRunning && !t.uploads() && s.Gen.Resumable && s.Gen.Upload != (transfer.UploadRef{}) &&
+		(s.Spec.Method == "" || s.Spec.Method == "GET") && len(s.Fallbacks) == 0 && !mayExpire(s.SourceURL()) &&
+		!s.Spec.RandomAccess && !t.copying && t.trial == nil
+}
+
+// mayExpire reports whether a URL looks signed. A server that still sends on an open connection may
+// refuse another request for it.
+func mayExpire(url string) bool {
+	_, query, _ := strings.Cut(strings.ToLower(url), "?")
+	return slices.ContainsFunc([]string{"expires=", "signature=", "sig=", "token="}, func(parameter string) bool {
+		return strings.Contains(query, parameter)
+	})
+}
+
+// onPreempt queues a transfer of low priority again. It keeps its bytes.
+func (t *job) onPreempt(ctx actor.Context) {
+	if t.state.Spec.Priority == request.PriorityLow && t.resumable() {
+		_ = t.apply(ctx, transfer.Revoked{})
+	}
+}

@@ -1,0 +1,75 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Deleting a transfer's record.
+
+type (
+	// recordRemoved reports that the record is deleted, or that another owner has written it.
+	recordRemoved struct{ fenced bool }
+	// Purged reports that the record is deleted.
+	Purged struct{ ID string }
+)
+
+// removeRecord deletes the record, as the last effect of a transfer.
+func (t *job) removeRecord(ctx actor.Context) {
+	key, version, remove := t.rec.Key, t.rec.Version, t.spoolRemover()
+	t.Await(ctx, func(c context.Context) any {
+		err := t.removeSpooled(c, remove)
+		if err == nil {
+			err = t.cfg.Records.Delete(c, key, version)
+		}
+		fenced := errors.Is(err, record.ErrFenced)
+		if err != nil && !fenced {
+			return nil // the actor is being stopped
+		}
+		return &recordRemoved{fenced}
+	})
+}
+
+// onRemoved answers the requests to delete the transfer, and refuses later ones.
+func (t *job) onRemoved(ctx actor.Context, msg *recordRemoved) {
+	if msg.fenced {
+		t.fenced(ctx)
+		return
+	}
+	t.cfg.Logger.Info("transfer deleted", slog.String("transfer", t.ID))
+	ctx.Send(t.Reports, &Purged{ID: t.ID})
+	for _, pid := range t.purgers {
+		ctx.Send(t.Reports, &message.Answer{To: pid, Result: &message.Result{Snapshot: t.snapshot()}})
+	}
+	t.purgers = nil
+	t.Close(ctx, record.NotHere(t.ID))
+}
+
+// refusePurgers refuses the requests to delete the transfer.
+func (t *job) refusePurgers(ctx actor.Context, err *errcode.Error) {
+	for _, pid := range t.purgers {
+		owner.Refuse(ctx, pid, err)
+	}
+	t.purgers = nil
+}
+
+// answerWhenGone keeps the sender of a Purge until the record is deleted; false for other
+// commands.
+func (t *job) answerWhenGone(ev transfer.Event, sender *actor.PID) bool {
+	if _, ok := ev.(transfer.Purge); !ok {
+		return false
+	}
+	if sender != nil {
+		t.purgers = append(t.purgers, sender)
+	}
+	return true
+}

@@ -1,0 +1,106 @@
+package job
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/tracing"
+	"godwit/internal/webhook"
+	"godwit/transfer"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// Resolver asks the endpoint of a user for another URL or other headers of a
+// transfer that a declared status has paused. Implementations are safe for
+// concurrent use. The question's body is the JSON of an event; its id is the same when it
+// is asked again after a failure of the node.
+type Resolver interface {
+	Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
+}
+
+// resolveTimeout bounds one question to a resolver.
+const resolveTimeout = 30 * time.Second
+
+// eventAttention is the type of the event that is sent to a resolver.
+const eventAttention webhook.EventType = "godwit.transfer.attention"
+
+// questionData is what it says about the transfer.
+type questionData struct {
+	ID string `json:"id"`
+	// Source has no query.
+	Source   string    `json:"source"`
+	Status   int       `json:"statusCode"`
+	Code     string    `json:"code"`
+	Deadline time.Time `json:"attentionDeadline"`
+}
+
+// resolve asks the resolver. It is bound to no run: a pause does not take it back.
+func (t *job) resolve(ctx actor.Context) {
+	id := questionID(&t.state)
+	body, err := questionOf(&t.state, id).Marshal()
+	if err != nil {
+		panic(err) // its data is JSON
+	}
+	resolver, spec := t.cfg.Resolver, &t.state.Spec
+	question := webhook.Delivery{
+		URL: spec.Resolver.URL, Secret: spec.Resolver.Secret, ID: id, Headers: tracing.Carry(nil, spec.Traceparent), Body: body,
+	}
+	t.Go(ctx, func(c context.Context) any {
+		if resolver == nil {
+			return &eventReported{event: transfer.Resolved{}}
+		}
+		c, cancel := context.WithTimeout(c, resolveTimeout)
+		defer cancel()
+		answer, err := resolver.Resolve(c, question)
+		ev, why := resolved(answer, err)
+		if why != nil {
+			t.cfg.Logger.WarnContext(c, "resolver of no help", slog.String("transfer", t.ID), slog.Any("error", why))
+		}
+		return &eventReported{event: ev}
+	})
+}
+
+// questionID is one for each question, and the same on every node.
+func questionID(s *transfer.State) string {
+	return s.Spec.ID + "." + s.NotBefore.UTC().Format("20060102T150405.000")
+}
+
+func questionOf(s *transfer.State, id string) webhook.Event {
+	data := questionData{ID: s.Spec.ID, Source: locator.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
+	if s.Err != nil {
+		data.Status, data.Code = s.Err.Status, string(s.Err.Code)
+	}
+	raw, err := json.Marshal(data)
+	if err != nil {
+		panic(err) // strings, numbers and times have a form
+	}
+	return webhook.Event{Type: eventAttention, ID: id, Subject: s.Spec.ID, Time: s.Updated, Data: raw}
+}
+
+// resolved checks what a resolver answers as if a user had said it.
+func resolved(r webhook.Resolution, err error) (transfer.Resolved, error) {
+	if err != nil || !r.Found {
+		return transfer.Resolved{}, err
+	}
+	ev := transfer.Resolved{Found: true}
+	if r.URL != nil {
+		url, err := locator.NormalizeReplacement(*r.URL, "url")
+		if err != nil {
+			return transfer.Resolved{}, err
+		}
+		ev.Source = &url
+	}
+	if r.Headers != nil {
+		headers, err := remote.NormalizeHeaders(*r.Headers)
+		if err != nil {
+			return transfer.Resolved{}, err
+		}
+		ev.Headers = &headers
+	}
+	return ev, nil
+}

@@ -1,0 +1,143 @@
+package job
+
+import (
+	"context"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/send"
+	"godwit/actors/record"
+	"godwit/storage/backend/upload"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// Effects of uploads.
+
+// discardTimeout is the timeout for deleting an upload on a server. A node that releases the
+// transfer waits for it.
+const discardTimeout = 10 * time.Second
+
+func (t *job) uploads() bool { return t.state.Spec.Direction == request.Upload }
+
+// carryOutSending carries out an effect of an upload; false for any other.
+func (t *job) carryOutSending(ctx actor.Context, e any) bool {
+	if !t.uploads() {
+		return false
+	}
+	switch e := e.(type) {
+	case transfer.Open:
+		t.openSource(ctx, e)
+	case transfer.SpoolSource:
+		t.spoolSource(ctx)
+	case transfer.Probe:
+		t.sending(ctx, (*send.Sender).Probe)
+	case transfer.OpenSession:
+		t.sending(ctx, (*send.Sender).Open)
+	case transfer.FindSession:
+		t.sending(ctx, (*send.Sender).Find)
+	case transfer.Send:
+		t.sending(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Send(c, e.From) })
+	case transfer.Digest:
+		digests := t.state.Digests()
+		t.withSender(ctx, func(s *send.Sender, c context.Context) transfer.Event { return s.Digest(c, digests) })
+	default:
+		return false
+	}
+	return true
+}
+
+// unsent reports whether the last request in the state was never started.
+func (t *job) unsent() bool {
+	isSend := func(e any) bool {
+		_, ok := e.(transfer.Send)
+		return ok
+	}
+	return t.unsentRun == t.run || slices.ContainsFunc(t.Pending, isSend)
+}
+
+// sending runs requests to the destination.
+func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+	t.useLinks()
+	t.withSender(ctx, work)
+}
+
+// withSender runs work of the upload, unless the run is finishing: a new session might not be
+// recorded. Events are reported before the run counts the work as ended.
+func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
+	if t.run.Finishing() {
+		t.unsentRun = t.run
+		return
+	}
+	run, reporter := t.run, t.Reporter(ctx)
+	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
+	sender := send.NewSender(t.cfg.Stores.UploadsOf(&t.state.Spec), run, t.content(run), t.upload(), report)
+	if sum, known := t.state.ExpectedCRC64(); known {
+		sender.Expect(sum)
+	}
+	done := run.Begin()
+	t.Go(ctx, func(context.Context) any {
+		defer done()
+		if ev := work(sender, run.Context()); ev != nil && run.Context().Err() == nil {
+			report(ev)
+		}
+		return nil
+	})
+}
+
+func (t *job) content(run *fetch.Run) *send.Content {
+	spec, host := &t.state.Spec, places.Host(t.state.SourceURL())
+	sourceOf := func(s request.Segment) send.Source {
+		if spec.BetweenServers() {
+			return t.copySource(run)
+		}
+		return &send.Pinned{
+			Store: t.cfg.Stores.Of(spec, s.Source), Name: locator.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
+		}
+	}
+	return send.NewContent(run, spec.Content(), sourceOf, func(n int64) { t.cfg.Meter.Sent(host, n) })
+}
+
+// upload returns the upload for its protocol.
+func (t *job) upload() upload.Upload {
+	spec := &t.state.Spec
+	u := upload.Upload{
+		URL: t.state.SendURL(), Method: spec.Method, Headers: spec.Headers, Network: spec.Network, ContentType: spec.ContentType(),
+		Replace: spec.Replaces(), SHA256: t.state.SHA256, Outgoing: spec.Outgoing, PartSize: spec.PartSize,
+		Connections: spec.Connections, MostConnections: t.run.Connections, Connected: t.run.Connected, Session: t.state.Session, Size: spec.ContentSize(),
+	}
+	u.Outgoing.Spooled = u.Outgoing.Spooled || t.state.Spool != "" // its permissions are not those of the source
+	switch {
+	case spec.Outgoing.Name != "":
+		u.Name = path.Base(spec.Outgoing.Name)
+	case spec.BetweenServers():
+		u.Name = locator.RemoteName(spec.Source) // without the query, which may be secret
+	case spec.Source != "":
+		u.Name = path.Base(places.Name(spec.Source))
+	}
+	return u
+}
+
+// discard returns a function that deletes an upload on the server.
+func (t *job) discard(e transfer.Remove) func(context.Context) *errcode.Error {
+	u, uploads := t.upload(), t.cfg.Stores.UploadsOf(&t.state.Spec)
+	u.Session = remote.Session{Protocol: remote.Protocol(e.Upload.Name), URL: e.Upload.ID}
+	return func(c context.Context) *errcode.Error {
+		c, cancel := context.WithTimeout(c, discardTimeout)
+		defer cancel()
+		return uploads.Discard(c, &u, e.Upload.ID)
+	}
+}
+
+// hasRun reports whether a transfer had a slot before and has made progress.
+func hasRun(s *transfer.State) bool {
+	return s.Gen.Number > 0 || s.Session.Protocol != "" && s.Attempts > 0
+}

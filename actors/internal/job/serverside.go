@@ -1,0 +1,132 @@
+package job
+
+import (
+	"context"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Effects of a download whose content the server of the destination copies.
+
+// serverCopy has what the requests of such a download need.
+type serverCopy struct {
+	backend.Copier
+	from storage.CopySource
+	// guard fails while the node must not change anything.
+	guard func(context.Context) error
+}
+
+// serverCopy returns a value without a Copier if the backend of the destination is none.
+func (t *job) serverCopy() serverCopy {
+	spec, guard := &t.state.Spec, t.cfg.Stores.Guard
+	b, _ := t.cfg.Stores.Backend(spec, spec.Destination) // without a backend nothing is copied
+	c := serverCopy{from: storage.CopySource{Name: locator.NameInStore(spec.Source), ETag: strings.Trim(t.state.Gen.Validator.ETag, `"`)}}
+	c.Copier, _ = b.(backend.Copier)
+	c.guard = func(ctx context.Context) error {
+		switch {
+		case c.Copier == nil || c.from.ETag == "":
+			return &storage.Error{Op: "copy", Name: c.from.Name, Kind: storage.ErrUnsupported}
+		case guard == nil:
+			return nil
+		}
+		return guard.Check(ctx, "copy", c.from.Name)
+	}
+	return c
+}
+
+// describeSource is open for content that the server is to copy; false if the server cannot.
+func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
+	if !t.state.WantsServerSide() || t.serverCopy().Copier == nil && !t.state.Gen.ServerSide {
+		return false
+	}
+	run, source, req := t.run, t.cfg.Stores.Source(&t.state.Spec), RequestFor(&t.state, e.URL, 0, 0)
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		resp, err := run.Open(c, source, req)
+		if err != nil {
+			return transfer.OpenFailed{Err: record.AsError(err)}
+		}
+		if !run.Keep(resp) { // for its content type
+			return nil
+		}
+		return transfer.Opened{Response: resp.Shown, Validator: resp.Validator, Size: resp.Size, Offset: e.Offset, Ranges: true, ServerSide: true}
+	})
+	return true
+}
+
+// copyParts has the server copy the missing parts.
+func (t *job) copyParts(ctx actor.Context) {
+	run, reporter, server := t.run, t.Reporter(ctx), t.serverCopy()
+	gen, connections := t.state.Gen, t.state.MaxConnections()
+	gen.Ledger = gen.Ledger.Clone()
+	report := func(ev transfer.Event) { reporter(&eventReported{run: run, event: ev}) }
+	copyPart := func(c context.Context, part storage.Part) (string, error) {
+		if err := server.guard(c); err != nil {
+			return "", err
+		}
+		return server.CopyPart(c, server.from, storage.Upload(gen.Upload), part)
+	}
+	t.runWork(ctx, func(context.Context) transfer.Event {
+		if err := fetch.CopyParts(run, gen, connections, copyPart, report); err != nil {
+			return copyFailed(err)
+		}
+		return nil
+	})
+}
+
+// copyFile has the server copy and publish the content with one request.
+func (t *job) copyFile(ctx actor.Context, opts storage.CompleteOptions) {
+	server, source, store := t.serverCopy(), t.cfg.Stores.Source(&t.state.Spec), t.store()
+	name, req := locator.NameInStore(t.state.Spec.Destination), RequestFor(&t.state, t.state.Spec.Source, 0, 0)
+	req.Validator = t.state.Gen.Validator
+	// After a failure or a takeover the copy may exist, and the source may not.
+	repeated, contentType := opts.Check, t.run.ContentType()
+	t.runWork(ctx, func(c context.Context) transfer.Event {
+		if opts.ContentType = contentType; repeated {
+			if info, err := store.Put(c, name, nil, opts); err == nil {
+				return published(info, opts)
+			}
+			resp, err := source.Open(c, req)
+			if err != nil {
+				return transfer.CopyFailed{StoreFailed: transfer.StoreFailed{Err: record.AsError(err)}}
+			}
+			_ = resp.Body.Close() // it has no bytes
+			opts.ContentType = resp.ContentType
+		}
+		if err := server.guard(c); err != nil {
+			return copyFailed(err)
+		}
+		info, err := server.CopyFile(c, server.from, name, opts)
+		if err != nil {
+			// A failed condition may be that on the source, which a download then finds changed.
+			failed := copyFailed(err)
+			failed.Exists = failed.Exists && !opts.Replace
+			return failed
+		}
+		return published(info, opts)
+	})
+}
+
+func copyFailed(err error) transfer.CopyFailed {
+	failed := storeFailed(err)
+	if storage.KindOf(err) == storage.ErrMismatch {
+		failed.Err = errcode.Errorf(errcode.SourceChanged, "the source has changed since the copy began")
+	}
+	return transfer.CopyFailed{StoreFailed: failed}
+}
+
+// published returns the event for a published object.
+func published(info storage.ObjectInfo, opts storage.CompleteOptions) transfer.Published {
+	if opts.NoCRC64 {
+		return transfer.Published{CRC64: info.CRC64, NoCRC64: !info.HasCRC64, ETag: info.ETag}
+	}
+	return transfer.Published{CRC64: opts.CRC64, ETag: info.ETag}
+}

@@ -1,0 +1,104 @@
+package job
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/places"
+	"godwit/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Consequences of an event for the meter, and for other transfers from the same host.
+
+// maxHostBusy is the limit for how long one response may stop all transfers from a host.
+const maxHostBusy = 5 * time.Minute
+
+// serverError returns the error of a failed request to a server, or nil for other events.
+func serverError(ev transfer.Event) *errcode.Error {
+	switch ev := ev.(type) {
+	case transfer.OpenFailed:
+		return ev.Err
+	case transfer.FetchFailed:
+		return ev.Err
+	case transfer.SendFailed:
+		return ev.Err
+	}
+	return nil
+}
+
+// raisePanic crashes the actor if an event reports a panic as an error. That is how a panic arrives
+// from a goroutine that several transfers share, which has no transfer's context.
+func raisePanic(ev transfer.Event) {
+	err := serverError(ev)
+	switch ev := ev.(type) {
+	case transfer.StoreFailed:
+		err = ev.Err
+	case transfer.RemoveFailed:
+		err = ev.Err
+	}
+	if err != nil {
+		panics.Raise(err)
+	}
+}
+
+// reportBusyHost tells other transfers that a host asked for no requests.
+func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
+	err := serverError(ev)
+	if err == nil {
+		return
+	}
+	host, wait := places.Host(t.state.SourceURL()), min(err.RetryAfter, maxHostBusy)
+	t.cfg.Meter.HostFailed(host, wait)
+	if wait > 0 {
+		ctx.Send(t.cfg.Admission, &admission.HostBusy{Host: host, Until: time.Now().Add(wait)})
+	}
+}
+
+// takeover is why a transfer was taken from another incarnation.
+type takeover string
+
+const (
+	// afterRestart: it was this node's own before.
+	afterRestart takeover = "restart"
+	// afterRelease: its owner gave it away.
+	afterRelease takeover = "release"
+	// afterDeath: its owner is gone.
+	afterDeath takeover = "death"
+)
+
+func takeoverFrom(owner *recordpb.Owner, node string) takeover {
+	switch {
+	case owner.GetNode() == node:
+		return afterRestart
+	case owner.GetReleased():
+		return afterRelease
+	}
+	return afterDeath
+}
+
+// runs reports whether the server has answered.
+func runs(ev transfer.Event) bool {
+	switch ev.(type) {
+	case transfer.Opened, transfer.SessionOpened, transfer.SessionFound, transfer.Confirmed, transfer.PartSent, transfer.Answered:
+		return true
+	}
+	return false
+}
+
+// countTakeover measures how long a claimed transfer took to run again: from
+// the start of this node, or from when it was given the transfer.
+func (t *job) countTakeover(ev transfer.Event) {
+	if t.takeoverReason != "" && runs(ev) {
+		since := t.Gained
+		if t.takeoverReason == afterRestart {
+			since = t.cfg.Started
+		}
+		t.cfg.Meter.Takeover(string(t.takeoverReason), time.Since(since))
+		t.takeoverReason = ""
+	}
+}

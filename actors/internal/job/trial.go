@@ -1,0 +1,120 @@
+package job
+
+import (
+	"context"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/transfer"
+)
+
+// Trials of transfers that are suspected of ending their nodes; see transfer.Suspicion.
+
+// trial is the wait for Config.Trials, and the time in which the transfer holds it. The transfer
+// keeps its slot while it waits.
+type trial struct {
+	begun bool
+	end   context.CancelFunc
+}
+
+type (
+	// trialDue reports that a trial may begin, trialSurvived that it has lasted long enough.
+	trialDue      struct{ trial *trial }
+	trialSurvived struct{ trial *trial }
+	// endTrial is the effect that lets the next trial begin.
+	endTrial struct{ trial *trial }
+)
+
+// ownerDied reports whether the previous owner of a record ended abnormally.
+func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
+	switch owner := rec.Envelope.GetOwner(); {
+	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
+		return false
+	case c.OnDemand:
+		// Users kill commands, and nothing is resumed without them, so only a proven crash counts.
+		return owner.GetIncarnation() == c.Crashed
+	case rec.Body.GetSuspicion().GetDeaths() == 0:
+		return true // a first death has no consequence, and is not worth a read of the lease
+	default:
+		return c.Died(ctx, owner.GetNode(), owner.GetIncarnation())
+	}
+}
+
+// awaitTrial makes a suspect with a slot wait for its trial. It returns false for other transfers.
+func (t *job) awaitTrial(ctx actor.Context) bool {
+	delay, needed := t.state.NextTrial()
+	if !needed || t.trial != nil {
+		return needed
+	}
+	if t.cfg.OnDemand {
+		delay = 0 // the crashes are proven
+	}
+	c, end := context.WithCancel(t.Scope)
+	next, report := &trial{end: end}, t.Reporter(ctx)
+	t.trial = next
+	t.Go(ctx, func(context.Context) any {
+		if retry.Sleep(c, delay) != nil {
+			return nil
+		}
+		select {
+		case t.cfg.Trials <- struct{}{}:
+			defer func() { <-t.cfg.Trials }()
+		case <-c.Done():
+			return nil
+		}
+		report(&trialDue{next})
+		if retry.Sleep(c, transfer.TrialTime) == nil {
+			report(&trialSurvived{next})
+		}
+		<-c.Done()
+		return nil
+	})
+	return true
+}
+
+func (t *job) onTrialDue(ctx actor.Context, msg *trialDue) {
+	if msg.trial == t.trial {
+		t.trial.begun = true
+		t.useSlot(ctx)
+	}
+}
+
+func (t *job) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
+	if msg.trial == t.trial {
+		_ = t.apply(ctx, transfer.Survived{})
+	}
+}
+
+// reviewTrial ends a trial, or the wait for one, that the state does not need any more.
+func (t *job) reviewTrial() {
+	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || needed && !t.trial.begun {
+		return
+	}
+	// After the pending writes: if the next suspect ends the node, this record must not be on trial.
+	t.Queue(endTrial{t.trial})
+	if !t.trial.begun {
+		t.Queue(transfer.Release{}) // the state does not know of the slot
+	}
+	t.trial = nil
+}
+
+// awaitsTrial reports whether the transfer has a slot and waits for its trial.
+func (t *job) awaitsTrial() bool { return t.trial != nil && !t.trial.begun }
+
+// stopAwaitingTrial ends the wait for a trial, for a transfer that loses its slot.
+func (t *job) stopAwaitingTrial() {
+	if t.awaitsTrial() {
+		t.trial.end()
+		t.trial = nil
+	}
+}
+
+// whyQueued returns why a queued transfer with a slot does not run, "" for other transfers.
+func (t *job) whyQueued() string {
+	if !t.awaitsTrial() {
+		return ""
+	}
+	return "its node ended several times while it was running; such transfers start one at a time"
+}

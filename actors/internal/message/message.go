@@ -1,0 +1,98 @@
+package message
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/fetch"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+// Result answers a request: either a snapshot or an error.
+type Result struct {
+	Snapshot *record.Snapshot
+	Created  bool
+	// Performance is set for a transfer that runs on this node.
+	Performance fetch.BottleneckReport
+	Reasons     []string
+	// WhyQueued is why the transfer may not request a slot, "" if it may.
+	WhyQueued string
+	// Body is the answer of an entity.
+	Body []byte
+	Err  *errcode.Error
+	// Holder is the node that has the transfer, if that is known.
+	Holder string
+}
+
+// Answer is a result that another actor forwards.
+type Answer struct {
+	To     *actor.PID
+	Result *Result
+}
+
+// AnswerAs converts the answer of an actor to its type R.
+func AnswerAs[R any](answer any, err error) (R, error) {
+	res, ok := answer.(R)
+	if err == nil && !ok {
+		err = errcode.Errorf(errcode.Internal, "an answer of type %T", answer)
+	}
+	return res, err
+}
+
+// Create records a new transfer. With Replace, an existing one gets the new spec.
+type Create struct {
+	State   transfer.State
+	ID      string
+	Replace bool
+}
+
+// Command applies a command if ETag is empty or the current one.
+type Command struct {
+	ID    string
+	Event transfer.Event
+	ETag  string
+}
+
+// Get requests a snapshot, with reasons why the transfer does not run. Attached: a client follows
+// it.
+type Get struct {
+	ID       string
+	Attached bool
+	// SkipQueued: the result need not have a snapshot if the transfer waits for its first slot.
+	SkipQueued bool
+}
+
+// ForTransfer is a request for one transfer.
+type ForTransfer interface{ TransferID() string }
+
+// TransferID implements ForTransfer.
+func (r *Create) TransferID() string { return r.ID }
+
+// TransferID implements ForTransfer.
+func (r *Command) TransferID() string { return r.ID }
+
+// TransferID implements ForTransfer.
+func (r *Get) TransferID() string { return r.ID }
+
+// StopAll stops shards gracefully; each transfer is recorded. Grace is how long parts in flight
+// may take to finish.
+type StopAll struct{ Grace time.Duration }
+
+// LinksChanged reports that transfers may run which waited for a link, or for the node.
+type LinksChanged struct{}
+
+// Numbered is a request with a number, which an idle actor reports back. A nil message only has
+// the number.
+type Numbered struct {
+	Number  int
+	Message any
+}
+
+// Held is a message that waits until an actor can handle it.
+type Held struct {
+	Message any
+	Sender  *actor.PID
+}

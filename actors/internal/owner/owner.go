@@ -1,0 +1,249 @@
+package owner
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/message"
+	"godwit/panics"
+	"godwit/transfer/errcode"
+)
+
+// Logic is the behavior of one kind of record. The actor calls its methods one at a time, so they
+// must not block and need no locks.
+type Logic interface {
+	// Load loads the record. It must lead to Own or Lose.
+	Load(ctx actor.Context)
+	// OnRequest handles a request, and answers it at once or by a [Reply].
+	OnRequest(ctx actor.Context, request any, sender *actor.PID)
+	// Execute carries out a pending effect.
+	Execute(ctx actor.Context, effect any)
+	// OnResult handles the result of a goroutine or a timer.
+	OnResult(ctx actor.Context, msg any)
+	// OnIdle is called when nothing is pending; lastSeen is the number of the last request.
+	OnIdle(ctx actor.Context, lastSeen int)
+	// OnStop stops timers, and refuses requests that wait for an answer outside of Pending.
+	OnStop(ctx actor.Context)
+}
+
+// Actor owns one record. It is embedded by the logic.
+type Actor struct {
+	logic    Logic
+	newScope func() *Scope
+
+	// Scope ends with this instance of the actor, or when the record is lost. Results of an
+	// earlier scope are ignored.
+	Scope *Scope
+	// Pending are effects and answers that are still to be carried out. awaiting: they wait, for
+	// example for the end of a write.
+	Pending  []any
+	awaiting bool
+	// owns: the record is loaded and belongs to this node. Before that, requests are held.
+	owns bool
+	held []message.Held
+	// refusal is the answer to all requests, once it is set.
+	refusal *errcode.Error
+	seen    int
+}
+
+type (
+	// workResult is the result of a goroutine or a timer.
+	workResult struct {
+		scope *Scope
+		msg   any
+		// awaited: pending effects have waited for it.
+		awaited bool
+	}
+	// crashed is a panic in a goroutine.
+	crashed struct {
+		scope *Scope
+		cause *panics.Error
+	}
+	// Reply answers a request after everything that was pending before it. With Through, the
+	// answer goes through another actor, which has then handled all earlier messages of this one.
+	Reply struct {
+		To, Through *actor.PID
+		Make        func() *message.Result
+	}
+)
+
+// New returns the actor of a record; newScope creates the scope of an instance.
+func New(logic Logic, newScope func() *Scope) *Actor {
+	return &Actor{logic: logic, newScope: newScope}
+}
+
+// Receive implements actor.Actor.
+func (a *Actor) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *actor.Started:
+		a.Reload(ctx)
+	case *actor.Stopping, *actor.Restarting:
+		a.Scope.Stop()
+		a.logic.OnStop(ctx)
+	case *message.Numbered:
+		a.seen = msg.Number
+		if msg.Message != nil {
+			a.ask(ctx, msg.Message, ctx.Sender())
+		}
+		a.Step(ctx)
+	case *workResult:
+		a.onResult(ctx, msg)
+	case *crashed:
+		if msg.scope == a.Scope {
+			panic(msg.cause)
+		}
+	}
+}
+
+// Reload loads the record again.
+func (a *Actor) Reload(ctx actor.Context) {
+	if a.Scope != nil {
+		a.Scope.Stop()
+	}
+	a.Scope = supervised(ctx, a.newScope())
+	a.owns, a.awaiting, a.Pending = false, false, nil
+	a.logic.Load(ctx)
+}
+
+// supervised makes the actor the supervisor of all goroutines that run in a new scope, at any
+// depth. A panic ends the scope before its error is returned to any caller, so the actor never
+// receives the error as the result of its work.
+func supervised(ctx actor.Context, s *Scope) *Scope {
+	self, root, log := ctx.Self(), ctx.ActorSystem().Root, ctx.ActorSystem().Logger()
+	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
+		e.Log(log, "actor panicked", slog.String("actor", self.Id)) // here, because the actor may have ended
+		s.Stop()
+		root.Send(self, &crashed{scope: s, cause: e})
+	})
+	return s
+}
+
+// Hold keeps a request until the record is loaded.
+func (a *Actor) Hold(request message.Held) { a.held = append(a.held, request) }
+
+// Own handles the held requests: the record is loaded and belongs to this node.
+func (a *Actor) Own(ctx actor.Context) {
+	a.owns = true
+	held := a.held
+	a.held = nil
+	for _, h := range held {
+		a.ask(ctx, h.Message, h.Sender)
+	}
+	a.Step(ctx)
+}
+
+// Owns reports whether the record is loaded and belongs to this node.
+func (a *Actor) Owns() bool { return a.owns }
+
+// Lose stops all work: the record cannot be read, or another owner has it. Later requests are
+// held.
+func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
+	a.owns = false
+	a.Scope.Stop()
+	a.Refuse(ctx, err)
+}
+
+// Close is like Lose, but later requests are refused.
+func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
+	a.refusal = err
+	a.Lose(ctx, err)
+}
+
+// Refuse refuses all requests that were not carried out.
+func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
+	for _, h := range a.held {
+		Refuse(ctx, h.Sender, err)
+	}
+	for _, p := range a.Pending {
+		if r, ok := p.(Reply); ok {
+			Refuse(ctx, r.To, err)
+		}
+	}
+	a.held, a.Pending = nil, nil
+}
+
+// Refuse answers a request with an error, if it has a sender.
+func Refuse(ctx actor.Context, to *actor.PID, err *errcode.Error) {
+	if to != nil {
+		ctx.Send(to, &message.Result{Err: err})
+	}
+}
+
+func (a *Actor) ask(ctx actor.Context, request any, sender *actor.PID) {
+	switch {
+	case a.refusal != nil:
+		Refuse(ctx, sender, a.refusal)
+	case !a.owns:
+		a.Hold(message.Held{Message: request, Sender: sender})
+	default:
+		a.logic.OnRequest(ctx, request, sender)
+	}
+}
+
+// Queue adds effects and answers to the pending ones.
+func (a *Actor) Queue(effects ...any) { a.Pending = append(a.Pending, effects...) }
+
+// Step carries out pending effects until one must be waited for.
+func (a *Actor) Step(ctx actor.Context) {
+	for a.owns && !a.awaiting && len(a.Pending) > 0 {
+		next := a.Pending[0]
+		a.Pending = a.Pending[1:]
+		switch r, ok := next.(Reply); {
+		case !ok:
+			a.logic.Execute(ctx, next)
+		case r.To == nil:
+		case r.Through != nil:
+			ctx.Send(r.Through, &message.Answer{To: r.To, Result: r.Make()})
+		default:
+			ctx.Send(r.To, r.Make())
+		}
+	}
+	if a.owns && !a.awaiting && len(a.Pending) == 0 {
+		a.logic.OnIdle(ctx, a.seen)
+	}
+}
+
+func (a *Actor) onResult(ctx actor.Context, msg *workResult) {
+	if msg.scope != a.Scope || msg.scope.Err() != nil {
+		return
+	}
+	if msg.awaited {
+		a.awaiting = false
+	}
+	a.logic.OnResult(ctx, msg.msg)
+	a.Step(ctx)
+}
+
+// Go runs work in a goroutine. Its result is passed to the logic, unless it is nil. If it panics,
+// the actor panics.
+func (a *Actor) Go(ctx actor.Context, work func(context.Context) any) { a.run(ctx, work, false) }
+
+// Await is like Go, but pending effects wait for the result: for ever if it is nil, since the
+// actor is about to stop.
+func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
+	a.awaiting = true
+	a.run(ctx, work, true)
+}
+
+func (a *Actor) run(ctx actor.Context, work func(context.Context) any, awaited bool) {
+	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
+	current.Pool.Schedule(panics.Guard(current, func() {
+		if msg := work(current); msg != nil {
+			root.Send(self, &workResult{scope: current, msg: msg, awaited: awaited})
+		}
+	}))
+}
+
+// Reporter returns a function that passes results from a goroutine to the logic.
+func (a *Actor) Reporter(ctx actor.Context) func(msg any) {
+	self, root, current := ctx.Self(), ctx.ActorSystem().Root, a.Scope
+	return func(msg any) { root.Send(self, &workResult{scope: current, msg: msg}) }
+}
+
+// Later passes a message to the logic after a delay.
+func (a *Actor) Later(ctx actor.Context, after time.Duration, msg any) *time.Timer {
+	return SendLater(ctx, after, &workResult{scope: a.Scope, msg: msg})
+}

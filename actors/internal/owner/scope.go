@@ -1,0 +1,48 @@
+package owner
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/panics"
+)
+
+// Scope is the time between an actor's start and its end or restart. It is the context
+// of everything that the actor begins in between.
+type Scope struct {
+	context.Context
+	// Stop ends the scope. It may be called more than once.
+	Stop context.CancelFunc
+	// Pool runs its work; it may be nil.
+	Pool *Pool
+}
+
+// NewScope begins a scope that ends with its parent at the latest.
+func NewScope(parent context.Context) *Scope {
+	ctx, stop := context.WithCancel(parent)
+	return &Scope{Context: ctx, Stop: stop}
+}
+
+// Go runs work in a goroutine and sends what it returns to the actor, unless that is nil
+// or the scope has ended. If work panics, the actor receives the *panics.Error and crashes.
+func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
+	self, root := ctx.Self(), ctx.ActorSystem().Root
+	s.Pool.Schedule(func() {
+		var msg any
+		if err := panics.Call(s, func() error { msg = work(s); return nil }); err != nil {
+			msg = err
+		}
+		if msg != nil && s.Err() == nil {
+			root.Send(self, msg)
+		}
+	})
+}
+
+// SendLater sends an actor a message of its own after a while, if the timer is not
+// stopped before.
+func SendLater(ctx actor.Context, after time.Duration, msg any) *time.Timer {
+	self, root := ctx.Self(), ctx.ActorSystem().Root
+	return time.AfterFunc(after, panics.Guard(context.Background(), func() { root.Send(self, msg) }))
+}

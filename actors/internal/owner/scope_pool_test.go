@@ -1,0 +1,40 @@
+package owner
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+)
+
+// No function waits for another one, few goroutines stay, and none after Close: the bubble would
+// report it.
+func TestPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &Pool{}
+		var started atomic.Int32
+		for round := range int32(2) {
+			release := make(chan struct{})
+			for range 2 * maxIdle {
+				p.Schedule(func() {
+					started.Add(1)
+					<-release
+				})
+			}
+			synctest.Wait()
+			if n, idle := started.Swap(0), len(p.idle); n != 2*maxIdle || idle != 0 {
+				t.Fatalf("round %d: %d started, %d goroutines idle", round, n, idle)
+			}
+			close(release)
+			synctest.Wait()
+			if idle := len(p.idle); idle != maxIdle {
+				t.Fatalf("round %d: %d goroutines idle", round, idle)
+			}
+		}
+		p.Close()
+		p.Schedule(func() { started.Add(1) })
+		synctest.Wait()
+		if started.Load() != 1 {
+			t.Error("a function was dropped after Close")
+		}
+	})
+}

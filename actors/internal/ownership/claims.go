@@ -1,0 +1,45 @@
+package ownership
+
+import (
+	"context"
+
+	recordpb "godwit/protos/godwit/record/v1"
+)
+
+// Claims decides which records a node may write. The owner of a shard may write its records,
+// whoever wrote them last. The exceptions are writers that do not use the table: commands on a
+// data folder, which may share the state store with a server, and nodes of the first release. They
+// keep the records that they have not released until they have ended.
+type Claims struct {
+	// Node is the name of this node; Alone: it has no cluster.
+	Node  string
+	Alone bool
+	Nodes *Nodes
+	// Serves reports whether an incarnation is a reachable member of the cluster.
+	Serves func(Owner) bool
+}
+
+// Writer returns the last writer of a record that is not released, or Nobody if that is this node.
+func (c *Claims) Writer(written *recordpb.Envelope) Owner {
+	owner := written.GetOwner()
+	if owner.GetReleased() || owner.GetNode() == c.Node {
+		return Nobody
+	}
+	return Owner{Node: owner.GetNode(), Incarnation: owner.GetIncarnation()}
+}
+
+// MayTake reports whether the owner of the shard may overwrite records of a writer.
+func (c *Claims) MayTake(ctx context.Context, writer Owner) bool {
+	if writer == Nobody || !c.Alone && (c.Serves(writer) || c.Nodes.usesOwners(writer)) {
+		return true
+	}
+	return c.Nodes.checkEnded(ctx, writer) || !c.Alone && c.Nodes.usesOwners(writer)
+}
+
+// OtherOwner returns the writer that still owns a record, or Nobody if this node may write it.
+func (c *Claims) OtherOwner(ctx context.Context, written *recordpb.Envelope) Owner {
+	if writer := c.Writer(written); !c.MayTake(ctx, writer) {
+		return writer
+	}
+	return Nobody
+}

@@ -1,0 +1,31 @@
+package ownership
+
+import "sync/atomic"
+
+// Directory has the owners of all shards, as last known to this node. It is empty until the first
+// Update, and safe for concurrent use.
+type Directory struct {
+	table  atomic.Pointer[Table]
+	keeper atomic.Pointer[Keeper]
+}
+
+// Owner returns the owner of a shard, Nobody if it is not known.
+func (d *Directory) Owner(shard int) Owner {
+	if table := d.table.Load(); table != nil {
+		return (*table)[shard].Owner
+	}
+	return Nobody
+}
+
+// Refresh makes the keeper read the table again.
+func (d *Directory) Refresh() {
+	if keeper := d.keeper.Load(); keeper != nil {
+		keeper.tableChanged()
+	}
+}
+
+// SetKeeper sets the keeper that Refresh uses.
+func (d *Directory) SetKeeper(k *Keeper) { d.keeper.Store(k) }
+
+// Update replaces the table.
+func (d *Directory) Update(t Table) { d.table.Store(&t) }

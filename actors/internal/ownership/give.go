@@ -1,0 +1,82 @@
+package ownership
+
+import (
+	"time"
+
+	"godwit/cluster/placement"
+)
+
+// gift is a request to give shards to other nodes.
+type gift struct {
+	recipients map[int]Owner
+	deadline   time.Time
+}
+
+// give makes the Keeper finish the work on shards and then write their new owners. A shard that
+// does not go to its proposed owner is marked as lent. If the Keeper cannot begin before the
+// deadline, it does nothing.
+func (k *Keeper) give(recipients map[int]Owner, deadline time.Time) {
+	k.update(func(n *updates) { n.gifts = append(n.gifts, gift{recipients, deadline}) })
+}
+
+// addGifts adds the shards that this node gives away to a view, and reports whether there are any.
+//
+// A gift is never withdrawn, because a write that has timed out may still take effect. If the
+// recipient has left meanwhile, the shard becomes free.
+func (k *Keeper) addGifts(v *view, t *placement.Topology) bool {
+	k.updates.mu.Lock()
+	gifts := k.updates.gifts
+	k.updates.gifts = nil
+	k.updates.mu.Unlock()
+	if k.giving == nil {
+		k.giving = map[int]Owner{}
+	}
+	for _, g := range gifts {
+		for n, to := range g.recipients {
+			if to.Node != k.cfg.Self.Node && time.Now().Before(g.deadline) {
+				k.giving[n] = to
+			}
+		}
+	}
+	v.Recipients = map[int]Owner{}
+	for n, to := range k.giving {
+		switch {
+		case k.table[n].Owner != k.cfg.Self:
+			delete(k.giving, n)
+		case serves(t, to):
+			v.Recipients[n] = to
+		}
+	}
+	yields := v.Yields
+	v.Yields = func(n int) bool {
+		_, given := k.giving[n]
+		return given || yields(n)
+	}
+	return len(k.giving) > 0
+}
+
+// Give is [Keeper.Give] for the current keeper, if there is one.
+func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
+	if keeper := d.keeper.Load(); keeper != nil {
+		keeper.give(recipients, deadline)
+	}
+}
+
+// Lags reports whether this node has been unable to read the table for a duration. It would not
+// notice the shards that it is given.
+func (d *Directory) Lags(by time.Duration) bool {
+	keeper := d.keeper.Load()
+	if keeper == nil {
+		return true
+	}
+	since := keeper.unread.Load()
+	return since != nil && time.Since(*since) >= by
+}
+
+// Table returns the last known table, which must not be changed; nil if there is none.
+func (d *Directory) Table() Table {
+	if table := d.table.Load(); table != nil {
+		return *table
+	}
+	return nil
+}

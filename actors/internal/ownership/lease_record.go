@@ -1,0 +1,147 @@
+package ownership
+
+import (
+	"context"
+	"slices"
+
+	"github.com/oklog/ulid/v2"
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// LeasePrefix is the prefix of the keys of leases, followed by the name of the node.
+const LeasePrefix = "nodes/"
+
+func key(node string) string { return LeasePrefix + node }
+
+// revokedError reports that another node has revoked the lease.
+type revokedError struct {
+	lease   *recordpb.Lease
+	version storage.Version
+}
+
+func (e *revokedError) Error() string {
+	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
+}
+
+// write replaces last, the lease with the given version. Without a version it replaces the lease
+// of the previous process; crashed reports whether that one was not released.
+func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
+	key := key(lease.Node)
+	if version == "" {
+		if version, crashed, err = cfg.inherit(ctx, lease); err != nil {
+			return "", false, err
+		}
+	}
+	body, err := proto.Marshal(lease)
+	if err != nil {
+		return "", false, err
+	}
+	next, err := cfg.Write(ctx, key, version, body)
+	if !storage.IsLost(err) {
+		return next, crashed, err
+	}
+	rec, readErr := cfg.Records.Get(ctx, key)
+	if readErr != nil {
+		return "", false, readErr
+	}
+	there := &recordpb.Lease{}
+	if proto.Unmarshal(rec.Body, there) != nil {
+		return "", false, err
+	}
+	same := there.GetIncarnation() == lease.GetIncarnation()
+	switch {
+	case same && there.GetRevokedBy() != "":
+		return "", false, &revokedError{there, rec.Version}
+	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
+		return "", false, err // another process has written it
+	case there.GetRenewals() > lease.GetRenewals():
+		// This attempt is stale. Were it idle, it would replace a lease under which the node works.
+		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
+	}
+	// The response to an earlier write was lost, or another node has woken the lease. That may
+	// happen again, so a mismatch does not prove that another process has written it.
+	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
+		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
+	}
+	return next, crashed, err
+}
+
+// releasedByOwner reports whether the node of a lease has released it itself.
+func releasedByOwner(lease *recordpb.Lease) bool {
+	return lease.GetReleased() && lease.GetRevokedBy() == ""
+}
+
+// inherit copies the role and the next epoch from the lease of the previous incarnation.
+func (cfg *LeaseConfig) inherit(ctx context.Context, lease *recordpb.Lease) (v storage.Version, crashed bool, err error) {
+	rec, err := cfg.Records.Get(ctx, key(lease.Node))
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		lease.Epoch = 1
+		return "", false, nil
+	case err != nil:
+		return "", false, err
+	}
+	var before recordpb.Lease
+	if proto.Unmarshal(rec.Body, &before) == nil {
+		lease.Draining, lease.Cordoned = before.GetDraining(), before.GetCordoned()
+	}
+	lease.Epoch = before.GetEpoch() + 1
+	return rec.Version, !releasedByOwner(&before), nil
+}
+
+// NextEpoch returns the epoch of the next incarnation of a node, unless another process starts
+// first.
+func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uint64, error) {
+	lease, _, err := ReadLeaseRecord(ctx, store, node)
+	if err != nil {
+		return 0, err
+	}
+	return lease.GetEpoch() + 1, nil
+}
+
+// ReadLeaseRecord returns the lease of a node, nil if there is none or it is damaged.
+func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string) (*recordpb.Lease, storage.Version, error) {
+	rec, err := store.Get(ctx, key(node))
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return nil, "", nil
+	case err != nil:
+		return nil, "", err
+	}
+	lease := &recordpb.Lease{}
+	if proto.Unmarshal(rec.Body, lease) != nil {
+		lease = nil
+	}
+	return lease, rec.Version, nil
+}
+
+// Died reports whether an incarnation that has ended may have died: its lease says neither that it
+// was released nor that its process outlived it. It returns false if the lease cannot be read.
+func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
+	lease, _, err := ReadLeaseRecord(ctx, store, node)
+	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
+	return err == nil && !released && !slices.Contains(lease.GetFenced(), incarnation)
+}
+
+// newIncarnation returns an id that sorts after earlier ones, if the clocks agree.
+func newIncarnation() string { return ulid.Make().String() }
+
+// Role is the role that an operator gave to a node.
+type Role struct {
+	// Draining: the node gives away its shards and refuses requests. Cordoned: it gives away its
+	// shards and still answers requests.
+	Draining, Cordoned bool
+}
+
+// Self is the identity and the role of this node.
+type Self struct {
+	Incarnation string
+	Epoch       uint64
+	Role        Role
+	// UncleanStart: the previous incarnation did not release its lease, because it crashed or was
+	// fenced.
+	UncleanStart bool
+}

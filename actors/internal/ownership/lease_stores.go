@@ -1,0 +1,119 @@
+package ownership
+
+import (
+	"context"
+	"io"
+
+	"godwit/storage"
+)
+
+// Records returns a store whose writes wait for the guard.
+func (g *Guard) Records(store storage.RecordStore) storage.RecordStore {
+	return guardedRecords{store, g}
+}
+
+type guardedRecords struct {
+	storage.RecordStore
+	guard *Guard
+}
+
+// write runs a write when the guard permits it. A store that delays the write asks the guard again.
+func (s guardedRecords) write(ctx context.Context, op, key string, do func(context.Context) error) error {
+	defer s.guard.Busy()()
+	if err := s.guard.Check(ctx, op, key); err != nil {
+		return err
+	}
+	return do(storage.WithPrecondition(ctx, func() error {
+		_, err := s.guard.try(ctx)
+		return err
+	}))
+}
+
+func (s guardedRecords) Create(ctx context.Context, key string, body []byte) (v storage.Version, err error) {
+	err = s.write(ctx, "create", key, func(ctx context.Context) error {
+		v, err = s.RecordStore.Create(ctx, key, body)
+		return err
+	})
+	return v, err
+}
+
+func (s guardedRecords) CompareAndSwap(ctx context.Context, key string, body []byte, old storage.Version) (v storage.Version, err error) {
+	err = s.write(ctx, "update", key, func(ctx context.Context) error {
+		v, err = s.RecordStore.CompareAndSwap(ctx, key, body, old)
+		return err
+	})
+	return v, err
+}
+
+func (s guardedRecords) Delete(ctx context.Context, key string, old storage.Version) error {
+	return s.write(ctx, "delete", key, func(ctx context.Context) error { return s.RecordStore.Delete(ctx, key, old) })
+}
+
+// Objects returns a store that refuses to begin, publish and remove objects while the guard does.
+func (g *Guard) Objects(store storage.ObjectStore) storage.ObjectStore {
+	guarded := guardedObjects{store, g}
+	if sited, ok := store.(storage.Sited); ok {
+		return guardedSites{guarded, sited}
+	}
+	return guarded
+}
+
+type guardedObjects struct {
+	storage.ObjectStore
+	guard *Guard
+}
+
+// OpenRange implements [storage.RangeOpener], also for a store that reads to the end.
+func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, storage.ObjectInfo, error) {
+	if ranges, ok := s.ObjectStore.(storage.RangeOpener); ok {
+		return ranges.OpenRange(ctx, name, offset, length)
+	}
+	return s.Open(ctx, name, offset)
+}
+
+// guardedSites is a guarded store with several servers.
+type guardedSites struct {
+	guardedObjects
+	sited storage.Sited
+}
+
+func (s guardedSites) Site() string { return s.sited.Site() }
+
+func (s guardedSites) At(site string) storage.ObjectStore {
+	return s.guard.Objects(s.sited.At(site))
+}
+
+func (s guardedObjects) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
+	if err := s.guard.Check(ctx, "begin", name); err != nil {
+		return storage.Upload{}, err
+	}
+	return s.ObjectStore.Begin(ctx, name, opts)
+}
+
+func (s guardedObjects) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+	if err := s.guard.Check(ctx, "complete", up.Name); err != nil {
+		return storage.ObjectInfo{}, err
+	}
+	return s.ObjectStore.Complete(ctx, up, parts, opts)
+}
+
+func (s guardedObjects) Put(ctx context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
+	if err := s.guard.Check(ctx, "put", name); err != nil {
+		return storage.ObjectInfo{}, err
+	}
+	return s.ObjectStore.Put(ctx, name, content, opts)
+}
+
+func (s guardedObjects) Delete(ctx context.Context, name string) error {
+	if err := s.guard.Check(ctx, "delete object", name); err != nil {
+		return err
+	}
+	return s.ObjectStore.Delete(ctx, name)
+}
+
+func (s guardedObjects) Abort(ctx context.Context, up storage.Upload) error {
+	if err := s.guard.Check(ctx, "abort", up.Name); err != nil {
+		return err
+	}
+	return s.ObjectStore.Abort(ctx, up)
+}

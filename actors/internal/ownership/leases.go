@@ -1,0 +1,136 @@
+package ownership
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+const (
+	// defaultLeaseTimeout is the timeout of leases that have none.
+	defaultLeaseTimeout = 10 * time.Second
+	// neverExpires is the timeout shown to older versions. They take the shards of an expired lease
+	// without revoking it, so its node could renew it and resume work on these shards.
+	neverExpires = 365 * 24 * time.Hour
+)
+
+// SetTimeout sets the times in the lease of a node that suspends its work after timeout without a
+// renewal.
+func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
+	lease.Timeout, lease.Expiry = durationpb.New(neverExpires), durationpb.New(timeout*3/2)
+}
+
+// expiry returns how long a lease must be without a renewal before it may be revoked. By then its
+// node has suspended its work.
+func expiry(lease *recordpb.Lease) time.Duration {
+	switch {
+	case lease.GetExpiry() != nil:
+		return lease.GetExpiry().AsDuration()
+	case lease.GetTimeout() != nil:
+		return lease.GetTimeout().AsDuration() * 3 / 2
+	}
+	return defaultLeaseTimeout * 3 / 2
+}
+
+// leases has the observed leases of other nodes. Clocks of nodes are never compared: only the time
+// counts for which this node has observed a lease without a renewal.
+type leases map[string]*observedLease
+
+// observedLease is the lease of a node as last read.
+type observedLease struct {
+	// Lease is nil if there is none or it is invalid.
+	Lease   *recordpb.Lease
+	Version storage.Version
+	// unchangedSince is when this renewal was first read; the last read lasted from readAt to
+	// readEnd.
+	unchangedSince, readAt, readEnd time.Time
+}
+
+// observe adds a lease that was read between two times. The time without a renewal counts from
+// zero after a gap in the observation, and when an idle lease is woken.
+func (l leases) observe(node string, now observedLease, began, ended time.Time) {
+	now.unchangedSince, now.readAt, now.readEnd = ended, began, ended
+	last := l[node]
+	if last != nil && last.sameRenewal(&now) && !last.Lease.GetIdle() && began.Sub(last.readEnd) < expiry(now.Lease)/2 {
+		now.unchangedSince = last.unchangedSince
+	}
+	l[node] = &now
+}
+
+// sameRenewal reports whether the node of the lease has not written it between two reads. Other
+// nodes may have.
+func (o *observedLease) sameRenewal(other *observedLease) bool {
+	if o.Lease == nil || other.Lease == nil {
+		return o.Version == other.Version
+	}
+	return o.Lease.GetIncarnation() == other.Lease.GetIncarnation() && o.Lease.GetRenewals() == other.Lease.GetRenewals()
+}
+
+// evidence is what a node knows about a doubted owner besides its lease.
+type evidence struct {
+	// Known is a time at which the owner was known to exist.
+	Known time.Time
+	// Refused: the port of the owner has accepted connections, and now refuses them.
+	Refused bool
+	// Late is when the observer's own lease was last late. Earlier time does not count, because
+	// the store may have been unavailable for the owner too.
+	Late time.Time
+}
+
+// verdict is the next step for a doubted owner.
+type verdict int
+
+const (
+	// wait means that the owner may be alive.
+	wait verdict = iota
+	// wake means that the lease is idle and must be replaced with [Woken], which a living owner
+	// notices and answers with a renewal.
+	wake
+	// revoke means that the owner has ended if its lease can be replaced with [Revoked].
+	revoke
+	// Ended means that the lease is released or revoked, or that of a newer incarnation.
+	Ended
+)
+
+// judge returns the verdict on an incarnation. Writes of its lease must be conditional on the
+// observed version.
+func (l leases) judge(o Owner, e evidence) verdict {
+	seen := l[o.Node]
+	switch {
+	case seen == nil:
+		return wait
+	case seen.Lease != nil && seen.Lease.GetIncarnation() != o.Incarnation:
+		if seen.readAt.Before(e.Known) { // it may be the lease of an earlier incarnation
+			return wait
+		}
+		return Ended
+	case seen.Lease.GetReleased():
+		return Ended
+	case e.Refused && !seen.Lease.GetPortRefused():
+		return revoke
+	case seen.Lease.GetIdle():
+		return wake
+	case min(seen.readAt.Sub(seen.unchangedSince), seen.readAt.Sub(e.Late)) >= expiry(seen.Lease):
+		return revoke
+	}
+	return wait
+}
+
+// Woken returns a copy of an idle lease that expires like any other.
+func Woken(lease *recordpb.Lease) *recordpb.Lease {
+	woken := proto.CloneOf(lease)
+	woken.Idle = false
+	return woken
+}
+
+// Revoked returns the lease of an owner, which may be nil, as revoked by a node.
+func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.Lease {
+	revoked := &recordpb.Lease{Node: o.Node, Incarnation: o.Incarnation}
+	proto.Merge(revoked, lease)
+	revoked.Released, revoked.RevokedBy, revoked.PortRefused = true, by, refused || lease.GetPortRefused()
+	return revoked
+}

@@ -1,0 +1,193 @@
+package ownership
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"godwit/cluster/placement"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// recentRead is how long a lease that was read need not be read again.
+const recentRead = time.Second
+
+// Nodes reads and revokes the leases of other nodes. It is safe for concurrent use.
+type Nodes struct {
+	// Self is the name of this node.
+	Self string
+	// Records is the store of leases, Prefix the prefix of their keys.
+	Records storage.RecordStore
+	Prefix  string
+	// Own is the lease of this node; nil if it has none.
+	Own OwnLease
+	// Logger may be nil.
+	Logger *slog.Logger
+
+	mu     sync.Mutex
+	leases leases
+	// ended are incarnations that have certainly ended.
+	ended map[Owner]bool
+}
+
+// OwnLease is the lease of the observing node.
+type OwnLease interface {
+	// Wake ends or postpones the idle state of the lease.
+	Wake()
+	// LastLate returns when the lease was last late, the zero time if never.
+	LastLate() time.Time
+}
+
+// maxEnded is the limit for ended.
+const maxEnded = 1000
+
+// Resolve reports whether an incarnation has certainly ended. It reads its lease, and wakes or
+// revokes that if it is time to. After an error of the store the incarnation counts as alive.
+func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
+	if verdict, seen := n.judge(o, e); verdict == Ended && time.Since(seen.readEnd) < recentRead {
+		return true
+	}
+	if n.Own != nil {
+		n.Own.Wake() // only its own renewals show a node whether the store accepts writes
+	}
+	ctx = storage.WithPriority(ctx, storage.PriorityLease)
+	n.read(ctx, o.Node)
+	switch verdict, seen := n.judge(o, e); verdict {
+	case wake:
+		n.replace(ctx, o.Node, Woken(seen.Lease), seen.Version)
+	case revoke:
+		if n.replace(ctx, o.Node, Revoked(seen.Lease, o, n.Self, e.Refused), seen.Version) && n.Logger != nil {
+			n.Logger.WarnContext(ctx, "lease revoked", slog.String("node", o.Node), slog.Bool("port_refused", e.Refused))
+		}
+	}
+	verdict, _ := n.judge(o, e)
+	return verdict == Ended
+}
+
+// judge returns the verdict on an incarnation with the lease on which it rests.
+func (n *Nodes) judge(o Owner, e evidence) (verdict, *observedLease) {
+	if n.Own != nil {
+		e.Late = n.Own.LastLate()
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.leases.judge(o, e), n.leases[o.Node]
+}
+
+// read observes the lease of a node. An error ends the observation, so that no lease expires while
+// the store is unavailable.
+func (n *Nodes) read(ctx context.Context, node string) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	began := time.Now()
+	now, err := readLease(ctx, n.Records, n.Prefix+node)
+	if err == nil {
+		n.observe(node, now, began)
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.leases, node)
+}
+
+func (n *Nodes) observe(node string, now observedLease, began time.Time) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.leases == nil {
+		n.leases = leases{}
+	}
+	n.leases.observe(node, now, began, time.Now())
+}
+
+// replace writes the lease of another node if that still has the old version. If the write fails
+// or its outcome is unknown, replace reads the lease again and returns false.
+func (n *Nodes) replace(ctx context.Context, node string, lease *recordpb.Lease, old storage.Version) bool {
+	began := time.Now()
+	body, err := proto.Marshal(lease)
+	var version storage.Version
+	if err == nil {
+		version, err = write(ctx, n.Records, n.Prefix+node, body, old)
+	}
+	if err != nil {
+		n.read(ctx, node)
+		return false
+	}
+	n.observe(node, observedLease{Lease: lease, Version: version}, began)
+	return true
+}
+
+// write replaces the old version of a record, or creates the record if old is empty.
+func write(ctx context.Context, store storage.RecordStore, key string, body []byte, old storage.Version) (storage.Version, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if old == "" {
+		return store.Create(ctx, key, body)
+	}
+	return store.CompareAndSwap(ctx, key, body, old)
+}
+
+// readLease reads the lease with a key.
+func readLease(ctx context.Context, store storage.RecordStore, key string) (observedLease, error) {
+	rec, err := store.Get(ctx, key)
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return observedLease{}, nil
+	case err != nil:
+		return observedLease{}, fmt.Errorf("read lease: %w", err)
+	}
+	lease := &recordpb.Lease{}
+	if proto.Unmarshal(rec.Body, lease) != nil {
+		lease = nil
+	}
+	return observedLease{Lease: lease, Version: rec.Version}, nil
+}
+
+// usesOwners reports whether an incarnation works only on shards that it has in the table,
+// according to its lease as last read.
+func (n *Nodes) usesOwners(o Owner) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	seen := n.leases[o.Node]
+	return seen != nil && seen.Lease.GetUsesOwners() && seen.Lease.GetIncarnation() == o.Incarnation
+}
+
+// Member returns an owner that gossip does not know as described by its lease, or nil if the lease
+// was not read or is that of another incarnation.
+func (n *Nodes) Member(o Owner) *placement.Member {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	seen := n.leases[o.Node]
+	if seen == nil || seen.Lease.GetIncarnation() != o.Incarnation || seen.Lease.GetReleased() {
+		return nil
+	}
+	return &placement.Member{Name: o.Node, Incarnation: o.Incarnation, RemoteAddr: seen.Lease.GetRemoteAddr(), State: placement.Alive}
+}
+
+// checkEnded is Resolve for frequent calls: it reads a lease at most once per second.
+func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
+	e := evidence{Known: time.Now()}
+	n.mu.Lock()
+	ended := n.ended[o]
+	n.mu.Unlock()
+	verdict, seen := n.judge(o, e)
+	switch {
+	case ended:
+		return true
+	case seen != nil && seen.Lease.GetIncarnation() == o.Incarnation && e.Known.Sub(seen.readAt) < recentRead:
+		return verdict == Ended
+	case !n.Resolve(ctx, o, e):
+		return false
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.ended == nil || len(n.ended) >= maxEnded {
+		n.ended = map[Owner]bool{}
+	}
+	n.ended[o] = true
+	return true
+}

@@ -1,0 +1,321 @@
+package ownership
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+)
+
+// finish is when the work on a shard ends, and the number of the Orders.
+type finish struct {
+	at     time.Time
+	number uint64
+}
+
+// simNode is a simulated node.
+type simNode struct {
+	*simulation
+	number, lives int
+	// old: the node stops when its lease is late, and takes shards without revoking leases.
+	old  bool
+	dead bool
+	// The times until which faults last.
+	pausedTo, cutTo, blindTo, left, noWorkTo time.Time
+	blind                                    [historyNodes]bool
+
+	self Owner
+	// renewed is the last acknowledged renewal, zero before the first and while the lease is idle.
+	// Lateness counts from due; late is when the lease was last late.
+	renewed, due, late, polled time.Time
+	idle, idleWritten, poked   bool
+	portRefused                bool
+	leaseVersion               int
+	// misjudged is the incarnation of this process that was revoked after a misleading refusal.
+	misjudged Owner
+
+	held      *heldShards
+	finishing map[int]finish
+	claimed   map[int]transferRecord
+	seen      leases
+	phase     int
+	table     Table
+	version   int
+	read      time.Time
+	copies    []Table
+}
+
+// restart starts a new incarnation.
+func (p *simNode) restart() {
+	p.lives++
+	p.self = Owner{strconv.Itoa(p.number), strconv.Itoa(p.lives)}
+	p.held, p.finishing, p.claimed = newHeldShards(p.self, historyShards), map[int]finish{}, map[int]transferRecord{}
+	p.renewed, p.due, p.idle, p.idleWritten = time.Time{}, p.now, false, false
+	p.phase, p.seen, p.copies = 0, leases{}, nil
+}
+
+func (p *simNode) holdsLease() bool {
+	return p.now.Sub(p.renewed) < leaseTimeout || p.idle && p.broken == idleWork
+}
+
+// mayWork reports whether the guard allows a write.
+func (p *simNode) mayWork(shard int) bool {
+	return !p.dead && !p.now.Before(p.pausedTo) && p.held.isActive(shard) && p.holdsLease()
+}
+
+func (p *simNode) mayWrite() bool { return !p.now.Before(p.refusesWritesTo) }
+
+// replyLost reports whether the response to a successful write is lost.
+func (p *simNode) replyLost() bool { return p.rand.IntN(40) == 0 }
+
+// step makes one request to the store and handles the response.
+func (p *simNode) step() {
+	if p.dead {
+		p.dead, p.portRefused, p.misjudged = false, false, Nobody
+		p.restart()
+	}
+	if !p.idle && p.now.Sub(p.due) >= leaseTimeout {
+		if p.late = p.now; p.old && !p.renewed.IsZero() {
+			p.restart()
+		}
+	}
+	for shard, f := range p.finishing {
+		if !p.now.Before(f.at) {
+			delete(p.finishing, shard)
+			p.held.finished(shard, f.number)
+		}
+	}
+	if p.now.Before(p.cutTo) || p.keepLease() {
+		return
+	}
+	switch p.phase {
+	case 0:
+		p.readTable()
+	case 1:
+		if p.broken != earlyLease || p.rand.IntN(10) == 0 {
+			p.readLeases()
+		}
+	case 2:
+		p.writeLeases()
+	case 3:
+		p.writeTable()
+		p.work()
+	}
+	p.phase = (p.phase + 1) % 4
+}
+
+// keepLease renews the lease or reads an idle one, and reports whether it has written.
+func (p *simNode) keepLease() bool {
+	if p.idleWritten && p.now.Sub(p.polled) >= idlePoll && p.broken != deafWhileIdle {
+		p.polled, p.poked = p.now, p.leases[p.number].version != p.leaseVersion
+	}
+	switch rests := !p.old && !p.poked && p.now.Before(p.noWorkTo) && !p.now.Before(p.blindTo); {
+	case p.idle && !rests:
+		p.idle, p.idleWritten, p.due = false, false, p.now
+	case !p.idle && rests && !p.renewed.IsZero() && p.now.Sub(p.renewed) >= renewEvery:
+		p.idle, p.renewed, p.seen = true, time.Time{}, leases{}
+	}
+	if p.idleWritten || p.now.Sub(p.renewed) < renewEvery || !p.mayWrite() {
+		return false
+	}
+	p.renew()
+	return true
+}
+
+func (p *simNode) renew() {
+	stored := &p.leases[p.number]
+	if stored.GetIncarnation() == p.self.Incarnation && stored.GetRevokedBy() != "" && !p.old && p.broken != blindRenewal {
+		p.portRefused = stored.GetPortRefused() && p.broken != forgottenRefusal
+		p.restart()
+		return
+	}
+	lease := &recordpb.Lease{
+		Node: p.self.Node, Incarnation: p.self.Incarnation, Renewals: stored.GetRenewals() + 1, Idle: p.idle, PortRefused: p.portRefused,
+	}
+	switch SetTimeout(lease, leaseTimeout); {
+	case p.old:
+		lease.Timeout, lease.Expiry = durationpb.New(leaseTimeout), nil
+	case p.broken == honestTimeout:
+		lease.Timeout = durationpb.New(leaseTimeout)
+	case p.broken == shortExpiry:
+		SetTimeout(lease, leaseTimeout/3)
+	}
+	*stored = storedLease{lease, stored.version + 1}
+	switch {
+	case p.replyLost():
+	case p.idle:
+		p.idleWritten, p.leaseVersion, p.polled = true, stored.version, p.now
+	default:
+		p.renewed, p.due, p.poked = p.now, p.now, false
+	}
+}
+
+func (p *simNode) leaving() bool { return p.now.Before(p.left) }
+
+func (p *simNode) yields(int) bool { return p.leaving() }
+
+func (p *simNode) readTable() {
+	p.table, p.version, p.read = p.simulation.table, p.simulation.version, p.now
+	p.applyTable()
+	if p.copies = append(p.copies, p.table); p.broken == staleTable && len(p.copies) > 5 && p.rand.IntN(20) == 0 {
+		p.table = p.copies[len(p.copies)-5]
+		p.applyTable()
+	}
+}
+
+func (p *simNode) applyTable() {
+	orders := p.held.apply(p.table, p.yields)
+	for _, n := range orders.Begin {
+		delete(p.claimed, n)
+	}
+	for _, n := range orders.Finish {
+		p.finishing[n] = finish{p.now.Add(finishTime), orders.Number}
+	}
+	for _, n := range orders.Stop {
+		delete(p.finishing, n)
+	}
+}
+
+// reaches reports whether gossip shows another node as alive.
+func (p *simNode) reaches(i int) bool {
+	return i == p.number || !p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo))
+}
+
+// doubts reports whether the lease of an owner is examined. A pause is always noticed, which is
+// the worst case, and so is the loss of the store.
+func (p *simNode) doubts(o Owner) bool {
+	other := p.nodes[o.Node[0]-'0']
+	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || p.now.Before(other.cutTo))
+}
+
+// readLeases reads all leases, unless the node is idle: a node that examines leases is awake.
+func (p *simNode) readLeases() {
+	for _, stored := range p.leases {
+		if stored.Lease != nil && !p.idle {
+			p.seen.observe(stored.GetNode(), observedLease{Lease: stored.Lease, Version: storage.Version(strconv.Itoa(stored.version))}, p.now, p.now)
+		}
+	}
+}
+
+func (p *simNode) evidence(o Owner) evidence {
+	other := p.nodes[o.Node[0]-'0']
+	e := evidence{Known: p.read, Late: p.late}
+	e.Refused = other.dead && other.lives%2 == 0 || p.scenario == rejectingFirewall && !p.reaches(other.number) && !other.dead
+	switch p.broken {
+	case earlyLease:
+		e.Known = time.Time{}
+	case outageCounts:
+		e.Late = time.Time{}
+	}
+	return e
+}
+
+// writeLeases wakes and revokes the leases of doubted nodes.
+func (p *simNode) writeLeases() {
+	for i, other := range p.nodes {
+		seen, stored := p.seen[other.self.Node], &p.leases[i]
+		if p.old || seen == nil || !p.mayWrite() {
+			continue
+		}
+		o := Owner{other.self.Node, seen.Lease.GetIncarnation()}
+		e := p.evidence(o)
+		verdict := p.seen.judge(o, e)
+		current := seen.Version == storage.Version(strconv.Itoa(stored.version))
+		switch {
+		case i == p.number || !p.doubts(o):
+		case verdict == wake && current:
+			*stored = storedLease{Woken(seen.Lease), stored.version + 1}
+		case verdict == revoke && p.broken != noRevocation && (current || p.broken == blindRevocation):
+			p.checkRevocation(other, o, e.Refused && !seen.Lease.GetPortRefused())
+			*stored = storedLease{Revoked(seen.Lease, o, p.self.Node, e.Refused), stored.version + 1}
+		}
+	}
+}
+
+// checkRevocation checks that a living node loses its lease neither to an outage of all nodes, nor
+// to a second misleading refusal.
+func (p *simNode) checkRevocation(victim *simNode, o Owner, onRefusal bool) {
+	switch {
+	case victim.dead || victim.self != o:
+	case p.scenario == storeOutages:
+		p.violate("the lease of %v is revoked, although it reaches the store whenever the others do", o)
+	case onRefusal && victim.misjudged != Nobody:
+		p.violate("the lease of %v is revoked after a second misleading refusal", o)
+	case onRefusal:
+		victim.misjudged = o
+	}
+}
+
+// ended reports whether the shards of an owner may be taken.
+func (p *simNode) ended(o Owner) bool {
+	if !p.doubts(o) {
+		return false
+	}
+	e, seen := p.evidence(o), p.seen[o.Node]
+	verdict := p.seen.judge(o, e)
+	if p.old && seen != nil && seen.Lease.GetIncarnation() == o.Incarnation {
+		expired := seen.readAt.Sub(seen.unchangedSince) >= seen.Lease.GetTimeout().AsDuration()*3/2
+		return seen.Lease.GetReleased() || e.Refused || expired
+	}
+	return verdict == Ended || verdict == revoke && p.broken == noRevocation
+}
+
+func (p *simNode) writeTable() {
+	plan, changed := p.held.plan(p.table, p.view())
+	if !changed || !p.holdsLease() || !p.mayWrite() || p.version != p.simulation.version {
+		return
+	}
+	p.simulation.table, p.simulation.version = plan, p.version+1
+	if !p.replyLost() {
+		p.table, p.version = plan, p.simulation.version
+		p.applyTable()
+	}
+}
+
+// work reads the record of each shard, or publishes the transfer that it has read.
+func (p *simNode) work() {
+	for shard := range historyShards {
+		claim, claimed := p.claimed[shard]
+		stored := &p.records[shard]
+		switch {
+		case !p.mayWork(shard) || !p.mayWrite():
+		case !claimed || claim.version != stored.version && p.broken != blindPublish:
+			p.claimed[shard] = *stored
+		case claim.next < p.published[shard]:
+			p.violate("%v publishes transfer %d of shard %d again", p.self, claim.next, shard)
+		default:
+			*stored = transferRecord{stored.version + 1, claim.next + 1}
+			p.claimed[shard], p.published[shard] = *stored, stored.next
+		}
+	}
+}
+
+func (p *simNode) view() *view {
+	proposed, best := make([]string, historyShards), make([]int, historyShards)
+	members := map[string]Owner{}
+	for i, other := range p.nodes {
+		if !p.reaches(i) || other.leaving() {
+			continue
+		}
+		members[other.self.Node] = other.self
+		for n := range proposed {
+			if score := (i*7+n*5)%11 + 1; score > best[n] {
+				proposed[n], best[n] = other.self.Node, score
+			}
+		}
+	}
+	if p.old {
+		clear(members)
+	}
+	return &view{
+		Proposed: proposed, Yields: p.yields, Ended: p.ended,
+		Heirs: heirs(p.table, func(o Owner) bool { return members[o.Node] == o && !p.ended(o) }),
+		Reachable: func(o Owner) bool {
+			return slices.ContainsFunc(p.nodes[:], func(other *simNode) bool { return other.self.Node == o.Node && p.reaches(other.number) })
+		},
+	}
+}

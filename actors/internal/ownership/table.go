@@ -1,0 +1,182 @@
+package ownership
+
+import (
+	"slices"
+
+	recordpb "godwit/protos/godwit/record/v1"
+)
+
+// Owner is an incarnation of a node. The zero value is Nobody.
+type Owner struct{ Node, Incarnation string }
+
+// Record returns the owner in the form for records.
+func (o Owner) Record() *recordpb.Owner {
+	return &recordpb.Owner{Node: o.Node, Incarnation: o.Incarnation}
+}
+
+// Nobody is the owner of a shard that is free.
+var Nobody Owner
+
+// Row has the owner of a shard and the one that gets it next.
+type Row struct {
+	Owner, Next Owner
+	// Lent: the owner received the shard because it had room for its work. The proposed owner does
+	// not request it.
+	Lent bool
+}
+
+// Table has one row per shard.
+type Table []Row
+
+// view is the input for planning changes of the table.
+type view struct {
+	// Proposed has the node that should own each shard, "" for none.
+	Proposed []string
+	// Ended reports whether an incarnation has certainly ended.
+	Ended func(Owner) bool
+	// Heirs are the living owners by name. The first node that finds an owner ended assigns its
+	// shards to them, so that the survivors need not write the table one after the other.
+	Heirs map[string]Owner
+	// Reachable reports whether an owner can be asked to release a shard. Two nodes that cannot
+	// reach each other leave each other's shards alone.
+	Reachable func(Owner) bool
+	// Yields reports whether this node must release a shard without a request, and not acquire it
+	// again.
+	Yields func(shard int) bool
+	// Recipients are the nodes that get the shards which this node gives away; see [Keeper.Give].
+	Recipients map[int]Owner
+}
+
+// heirs returns the owners in a table that are alive. Other members may not have written their
+// lease yet, and would be taken for ended.
+func heirs(t Table, alive func(Owner) bool) map[string]Owner {
+	found := map[string]Owner{}
+	for _, row := range t {
+		if o := row.Owner; o != Nobody && found[o.Node] != o && alive(o) {
+			found[o.Node] = o
+		}
+	}
+	return found
+}
+
+// shardState is the state of a shard on this node.
+type shardState int8
+
+const (
+	// idle: nothing runs, and nothing may start.
+	idle shardState = iota
+	// active: the shard belongs to this node.
+	active
+	// finishing: running work ends, and nothing else starts.
+	finishing
+)
+
+// heldShards are the shards that an incarnation of a node works on. They change only by tables
+// that the store has returned or accepted, never by a plan.
+type heldShards struct {
+	self   Owner
+	states []shardState
+	// ordered is the number of the last Orders for each shard, orders the last number.
+	ordered []uint64
+	orders  uint64
+}
+
+// newHeldShards returns the shards of a new incarnation: none.
+func newHeldShards(self Owner, shards int) *heldShards {
+	return &heldShards{self: self, states: make([]shardState, shards), ordered: make([]uint64, shards)}
+}
+
+// Orders are instructions for shards.
+type Orders struct {
+	// Number grows with each order.
+	Number uint64
+	// Begin: start to work on these shards. Finish: let their work end, then call Finished. Stop:
+	// stop at once, another node has them.
+	Begin, Finish, Stop []int
+	// Complete: the node has all its shards, or has waited long enough.
+	Complete bool
+}
+
+// apply updates the states of shards from a table that the store has returned or accepted.
+func (h *heldShards) apply(t Table, yields func(shard int) bool) Orders {
+	h.orders++
+	out := Orders{Number: h.orders}
+	for n, row := range t {
+		w, before := &h.states[n], h.states[n]
+		give := yields(n) || row.Next != Nobody && row.Next != h.self
+		switch {
+		case row.Owner != h.self:
+			if *w != idle {
+				*w = idle
+				out.Stop = append(out.Stop, n)
+			}
+		case *w == active && give:
+			*w = finishing
+			out.Finish = append(out.Finish, n)
+		case *w == idle && !give:
+			*w = active
+			out.Begin = append(out.Begin, n)
+		}
+		if *w != before {
+			h.ordered[n] = h.orders
+		}
+	}
+	return out
+}
+
+// finished marks a shard as idle when all its work has ended, as requested by the Orders with this
+// number.
+func (h *heldShards) finished(shard int, number uint64) {
+	if h.states[shard] == finishing && h.ordered[shard] == number {
+		h.states[shard] = idle
+	}
+}
+
+// isActive reports whether the node may write records of a shard.
+func (h *heldShards) isActive(shard int) bool { return h.states[shard] != idle }
+
+// plan returns the table with the changes that this node wants. They take effect only if the store
+// accepts them in place of the version of t.
+func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {
+	plan = slices.Clone(t)
+	for n := range plan {
+		h.planRow(&plan[n], n, v)
+	}
+	return plan, !slices.Equal(plan, t)
+}
+
+func (h *heldShards) planRow(row *Row, n int, v *view) {
+	yields := v.Yields(n)
+	wanted := !yields && v.Proposed[n] == h.self.Node
+	switch {
+	case row.Owner == h.self:
+		h.planOwn(row, n, v)
+	case row.Owner == Nobody || v.Ended(row.Owner):
+		if wanted || row.Next == h.self && !yields {
+			*row = Row{Owner: h.self}
+		} else if heir, ok := v.Heirs[v.Proposed[n]]; ok && heir != h.self && row.Owner != Nobody && row.Next == Nobody {
+			*row = Row{Owner: heir}
+		}
+	case row.Next == h.self:
+		if !wanted {
+			row.Next = Nobody
+		}
+	case wanted && !row.Lent && (row.Next == Nobody || v.Ended(row.Next)) && v.Reachable(row.Owner):
+		row.Next = h.self
+	}
+}
+
+// planOwn releases a shard when this node does not work on it any more.
+func (h *heldShards) planOwn(row *Row, n int, v *view) {
+	if row.Next != Nobody && v.Ended(row.Next) {
+		row.Next = Nobody
+	}
+	if h.states[n] == idle && (v.Yields(n) || row.Next != Nobody) {
+		to, given := v.Recipients[n]
+		if !given || row.Next != Nobody {
+			*row = Row{Owner: row.Next}
+			return
+		}
+		*row = Row{Owner: to, Lent: to.Node != v.Proposed[n]}
+	}
+}

@@ -1,0 +1,181 @@
+package places
+
+import (
+	"context"
+	"strings"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/upload"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// locationOf returns the location of a URL of a transfer. The access rules were applied to the URL
+// when the transfer got it. Source and destination may have the same URL at different servers; here
+// such a URL means the destination.
+func locationOf(spec *request.Spec, url string) backend.Location {
+	at := backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
+	if url == spec.Source && spec.BetweenServers() {
+		at.Headers, at.Network = spec.SourceHeaders, spec.SourceNetwork
+	}
+	switch url {
+	case spec.Destination:
+		at.Account = spec.DestinationAccount
+	case spec.Source:
+		at.Account = spec.SourceAccount
+	}
+	return at
+}
+
+// Backend returns the backend for a URL of a transfer. Call Guard.Check before changing anything
+// through it; the results of Of and UploadsOf do that themselves.
+func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error) {
+	return s.forTransfer(spec).Backends.Resolve(locationOf(spec, url))
+}
+
+// Of returns the store for a URL of a transfer, nil if there is none. For S3 it is the server
+// where the transfer was created, whatever the current settings say.
+func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
+	return s.forTransfer(spec).partsAt(locationOf(spec, url))
+}
+
+// SourceStore returns the store for the source of a transfer, nil if there is none.
+func (s Stores) SourceStore(spec *request.Spec) storage.ObjectStore {
+	at := locationOf(spec, spec.Source)
+	at.Account = spec.SourceAccount
+	return s.forTransfer(spec).partsAt(at)
+}
+
+// At returns the store for a URL with the current settings, nil if there is none. The caller has
+// applied the access rules.
+func (s Stores) At(url string) storage.ObjectStore {
+	return s.partsAt(backend.Location{URL: url, Admitted: true})
+}
+
+func (s Stores) partsAt(at backend.Location) storage.ObjectStore {
+	if at.URL == "" {
+		return nil
+	}
+	b, _ := s.Backends.Resolve(at) // without a backend there is no store
+	w, ok := b.(backend.PartWriter)
+	switch {
+	case !ok:
+		return nil
+	case s.Guard == nil:
+		return w.Parts()
+	}
+	return s.Guard.Objects(w.Parts())
+}
+
+// Source returns a backend that reads any URL of a transfer: its mirrors may have other schemes than
+// its source.
+func (s Stores) Source(spec *request.Spec) backend.Backend { return s.router(spec) }
+
+// UploadsOf returns the writer that sends an upload.
+func (s Stores) UploadsOf(spec *request.Spec) backend.StreamWriter {
+	if s.Guard == nil {
+		return s.router(spec)
+	}
+	return s.Guard.Stream(s.router(spec))
+}
+
+func (s Stores) router(spec *request.Spec) router {
+	return router{s.forTransfer(spec).Backends, *spec}
+}
+
+// router passes each call of a transfer to the backend of its URL.
+type router struct {
+	backends *backend.Resolver
+	spec     request.Spec
+}
+
+// resolve returns the backend for the source or a mirror.
+func (r router) resolve(url string) (backend.Backend, error) {
+	at := locationOf(&r.spec, url)
+	if at.Account = (remote.Account{}); url == r.spec.Source {
+		at.Account = r.spec.SourceAccount
+	}
+	return r.backends.Resolve(at)
+}
+
+func (r router) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	b, err := r.resolve(at.URL)
+	if err != nil {
+		return backend.Info{}, err
+	}
+	return b.Stat(ctx, at)
+}
+
+func (r router) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	b, err := r.resolve(req.URL)
+	if err != nil {
+		return nil, err
+	}
+	return b.Open(ctx, req)
+}
+
+func (r router) writer(url string) (backend.StreamWriter, *upload.Failure) {
+	at := locationOf(&r.spec, url)
+	at.Account = r.spec.DestinationAccount
+	b, err := r.backends.Resolve(at)
+	if err != nil {
+		return nil, &upload.Failure{Err: backend.AsError(err)}
+	}
+	w, ok := b.(backend.StreamWriter)
+	if !ok {
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.UploadProtocol, "this node sends no uploads to %s:// URLs", Scheme(url))}
+	}
+	return w, nil
+}
+
+func (r router) Probe(ctx context.Context, u *upload.Upload) (upload.Choice, *upload.Failure) {
+	w, f := r.writer(u.URL)
+	if f != nil {
+		return upload.Choice{}, f
+	}
+	return w.Probe(ctx, u)
+}
+
+func (r router) OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure) {
+	w, f := r.writer(u.URL)
+	if f != nil {
+		return upload.Opened{}, f
+	}
+	return w.OpenSession(ctx, u)
+}
+
+func (r router) FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure) {
+	w, f := r.writer(u.URL)
+	if f != nil {
+		return upload.Found{}, f
+	}
+	return w.FindSession(ctx, u)
+}
+
+func (r router) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
+	w, f := r.writer(u.URL)
+	if f != nil {
+		return nil, f
+	}
+	return w.Send(ctx, u, from, p)
+}
+
+// Discard uses the backend that made the session, because the upload may have another URL by now.
+func (r router) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
+	url := session
+	if !strings.Contains(session, "://") {
+		url = u.URL
+	}
+	w, f := r.writer(url)
+	if f != nil {
+		return f.Err
+	}
+	return w.Discard(ctx, u, session)
+}
+
+// noStoreFor returns the error for a source without a store.
+func noStoreFor(source string) *errcode.Error {
+	return errcode.Errorf(errcode.URLScheme, "this node has no store for %s:// sources", Scheme(source))
+}

@@ -1,0 +1,138 @@
+package places
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/parts"
+)
+
+// Spool stores content for uploads, and checks the sources of new transfers. It is safe for
+// concurrent use.
+type Spool struct {
+	Stores Stores
+	// Folder is the URL of the folder for spooled content, with a slash at its end; "" if this
+	// node stores none.
+	Folder string
+	// Find returns a transfer that exists.
+	Find func(ctx context.Context, id string) (*record.Snapshot, error)
+	// DropTimeout is the timeout for removing incomplete content.
+	DropTimeout time.Duration
+	Logger      *slog.Logger
+}
+
+// Keep stores content for an upload under a random name, and returns its URL and its length in
+// bytes. A transfer that has it as a spooled source removes it when it has completed or was
+// canceled, or when it is deleted. Keep fails with field.unsupported if this node has no spool
+// folder, with net.reset if r fails, and with errors of the store.
+func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
+	folder := s.Folder
+	store := s.Stores.For(ctx).At(folder)
+	if folder == "" || store == nil {
+		return "", 0, &errcode.Error{
+			Code: errcode.Field, Op: "spool", Message: "this node keeps no content that is to be sent; give the place of a source instead",
+		}
+	}
+	url = folder + strings.ToLower(ulid.Make().String())
+	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce(), r)
+	if err != nil {
+		return "", 0, spoolError(err)
+	}
+	return url, info.Size, nil
+}
+
+// write stores the content of r at a URL. Errors of r are returned as they are.
+func (s *Spool) write(ctx context.Context, store storage.ObjectStore, url, token string, r io.Reader) (info storage.ObjectInfo, err error) {
+	up, err := store.Begin(ctx, locator.NameInStore(url), storage.BeginOptions{Token: token, Size: storage.UnknownSize})
+	if err != nil {
+		return info, err
+	}
+	opts := storage.CompleteOptions{Token: token}
+	parts, err := spoolParts(ctx, store, up, r, &opts)
+	if err == nil {
+		info, err = store.Complete(ctx, up, parts, opts)
+	}
+	if err != nil {
+		s.dropSpooled(ctx, store, up)
+	}
+	info.Size = opts.Size
+	return info, err
+}
+
+// spoolParts stores the content of r in parts and computes its size and checksum.
+func spoolParts(ctx context.Context, store storage.ObjectStore, up storage.Upload, r io.Reader, sum *storage.CompleteOptions) ([]storage.Part, error) {
+	plan, planErr := parts.MakePlan(content.UnknownSize, 0, Traits(store).Limits)
+	if planErr != nil {
+		return nil, planErr
+	}
+	var parts []storage.Part
+	for n := 1; ; n++ {
+		offset, size := plan.Part(n)
+		part, err := spoolPart(ctx, store, up, r, n, offset, size)
+		if err != nil {
+			return nil, err
+		}
+		if part.Size > 0 {
+			parts = append(parts, part)
+			sum.CRC64 = storage.CombineCRC64(sum.CRC64, part.CRC64, part.Size)
+			sum.Size += part.Size
+		}
+		if part.Size < size {
+			return parts, nil
+		}
+		if n == store.Limits().MaxParts {
+			return nil, errcode.Errorf(errcode.TooManyParts, "the store takes no more than %d bytes", sum.Size)
+		}
+	}
+}
+
+// spoolPart stores one part, unless it is empty.
+func spoolPart(ctx context.Context, store storage.ObjectStore, up storage.Upload, r io.Reader, n int, offset, size int64) (storage.Part, error) {
+	w, err := store.OpenPart(ctx, up, n, offset, size)
+	if err != nil {
+		return storage.Part{}, err
+	}
+	defer w.Discard()
+	if _, err := w.ReadFrom(r); err != nil || w.Len() == 0 {
+		return storage.Part{}, err
+	}
+	return w.Commit(ctx)
+}
+
+// dropSpooled removes incomplete content, even if it was published and the response was lost. The
+// caller waits for it.
+func (s *Spool) dropSpooled(ctx context.Context, store storage.ObjectStore, up storage.Upload) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.DropTimeout)
+	defer cancel()
+	err := store.Abort(ctx, up)
+	if err == nil {
+		err = store.Delete(ctx, up.Name)
+	}
+	if err != nil {
+		s.Logger.WarnContext(ctx, "spooled content is left behind", slog.String("name", up.Name), slog.Any("error", err))
+	}
+}
+
+func spoolError(err error) *errcode.Error {
+	var e errcode.Error
+	if storage.KindOf(err) == "" {
+		e = *record.AsError(err)
+		if e.Code == errcode.Internal || e.Code == errcode.StoreUnavailable {
+			e = errcode.Error{Code: errcode.Reset, Message: "the content did not arrive whole", Err: err}
+		}
+	} else {
+		e = *record.StoreError(err)
+	}
+	e.Op = "spool"
+	return &e
+}

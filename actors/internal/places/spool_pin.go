@@ -1,0 +1,177 @@
+package places
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"godwit/actors/internal/send"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// The versions of an upload's sources are recorded when it is created, so that every attempt on
+// every node sends the same bytes.
+
+const createOp = "create transfer"
+
+// CheckUpload checks the sources of an upload and records their versions. If the transfer exists
+// already, its recorded versions are used, and the sources need not exist any more.
+func (s *Spool) CheckUpload(ctx context.Context, spec *request.Spec) *errcode.Error {
+	if err := s.checkSpooled(spec); err != nil {
+		return err
+	}
+	if spec.BetweenServers() { // the source is opened when the transfer runs
+		return record.CheckSize(spec)
+	}
+	if snap, err := s.Find(ctx, spec.ID); err == nil && sameSources(&snap.State.Spec, spec) {
+		copyPins(&spec.Outgoing, &snap.State.Spec.Outgoing)
+	} else if err := checkAge(spec, time.Now()); err != nil {
+		return err
+	} else if err := s.pinSources(ctx, spec); err != nil {
+		return err
+	}
+	if err := request.CheckPresigned(spec); err != nil {
+		return err
+	}
+	return checkContent(spec)
+}
+
+// sameSources reports whether two uploads have the same sources.
+func sameSources(a, b *request.Spec) bool {
+	x, y := a.Outgoing.Form, b.Outgoing.Form
+	if a.Direction != b.Direction || a.Source != b.Source || len(x.Parts) != len(y.Parts) {
+		return false
+	}
+	for i := range x.Parts {
+		if x.Parts[i].Source != y.Parts[i].Source {
+			return false
+		}
+	}
+	return y.Boundary == "" || x.Boundary == y.Boundary
+}
+
+// copyPins copies the recorded versions of an existing transfer.
+func copyPins(to, from *request.Outgoing) {
+	to.SourcePin = from.SourcePin
+	if from.Name == "" {
+		to.Name = "" // an earlier version created it without a name
+	}
+	to.Form.Boundary = from.Form.Boundary
+	to.Form.Parts = append([]request.FormPart(nil), to.Form.Parts...)
+	for i := range to.Form.Parts {
+		to.Form.Parts[i].Pin = from.Form.Parts[i].Pin
+	}
+}
+
+func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcode.Error) {
+	o := &spec.Outgoing
+	if len(o.Form.Parts) == 0 {
+		o.SourcePin, err = s.pinSource(ctx, spec)
+		return err
+	}
+	if o.Form.Boundary == "" {
+		o.Form.Boundary = "godwit-" + rand.Text()
+	}
+	o.Form.Parts = append([]request.FormPart(nil), o.Form.Parts...)
+	for i := range o.Form.Parts {
+		if p := &o.Form.Parts[i]; p.Source != "" {
+			if p.Pin, err = pin(ctx, s.Stores.For(ctx).At(p.Source), p.Source, "form.parts"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Spool) pinSource(ctx context.Context, spec *request.Spec) (request.Pin, *errcode.Error) {
+	return pin(ctx, s.Stores.For(ctx).SourceStore(spec), spec.Source, "source")
+}
+
+// pin returns the version of a source in a store, which may be nil.
+func pin(ctx context.Context, store storage.ObjectStore, source, field string) (request.Pin, *errcode.Error) {
+	if store == nil {
+		e := noStoreFor(source)
+		e.Op, e.Field = createOp, field
+		return request.Pin{}, e
+	}
+	// The source is opened, so that missing permissions are found at once.
+	body, info, err := openFirstByte(ctx, store, Name(source))
+	if err == nil {
+		_ = body.Close()
+		return send.PinOf(info), nil
+	}
+	e := *record.AsError(err)
+	e.Op, e.Field = createOp, field
+	switch storage.KindOf(err) {
+	case storage.ErrNotFound, storage.ErrNotFolder:
+		e.Code, e.Message = errcode.SourceMissing, "there is nothing at the source"
+	}
+	return request.Pin{}, &e
+}
+
+// openFirstByte opens an object without making its server send all of it.
+func openFirstByte(ctx context.Context, store storage.ObjectStore, name string) (io.ReadCloser, storage.ObjectInfo, error) {
+	if ranges, ok := store.(storage.RangeOpener); ok {
+		return ranges.OpenRange(ctx, name, 0, 1)
+	}
+	return store.Open(ctx, name, 0)
+}
+
+// checkContent compares the size of the content with the declared size, and with what fits into a
+// record.
+func checkContent(spec *request.Spec) *errcode.Error {
+	size := spec.ContentSize()
+	e := &errcode.Error{Op: createOp, Subject: spec.ID, Field: "size"}
+	switch {
+	case spec.Size >= 0 && size > spec.Size:
+		e.Code, e.Message = errcode.SizeExceeded, fmt.Sprintf("the content has %d bytes, %d were declared", size, spec.Size)
+		return e
+	case spec.Size >= 0 && size < spec.Size:
+		e.Code, e.Message = errcode.SizeShort, fmt.Sprintf("the content has %d bytes, %d were declared", size, spec.Size)
+		return e
+	}
+	return record.CheckSize(spec)
+}
+
+// checkSpooled refuses a spooled source outside the spool folder: it is removed with the transfer.
+func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
+	if !spec.Outgoing.Spooled || s.Owns(spec) {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.PathDenied, Op: createOp, Subject: spec.ID, Field: "upload.spooled",
+		Message: "the source is not in this node's spool folder",
+	}
+}
+
+// unclaimedTimeout is how long spooled content is kept for a transfer that uses it. Later it may
+// be deleted at any time.
+const unclaimedTimeout = 12 * time.Hour
+
+// checkAge refuses a new transfer of content that was spooled too long ago. The name of the
+// content has the time.
+func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
+	id, err := ulid.Parse(record.IDOfKey(spec.Source))
+	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.SourceMissing, Op: createOp, Subject: spec.ID, Field: "source.url",
+		Message: fmt.Sprintf("the content was spooled more than %s ago: send it again", unclaimedTimeout),
+	}
+}
+
+// Owns reports whether the source was written for this transfer only.
+func (s *Spool) Owns(spec *request.Spec) bool {
+	name, below := strings.CutPrefix(spec.Source, s.Folder)
+	return spec.Outgoing.Spooled && s.Folder != "" && below &&
+		name != "" && !strings.Contains(name, "/")
+}

@@ -1,0 +1,42 @@
+package places
+
+import (
+	"context"
+
+	"godwit/actors/internal/send"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// PinBody records the version of the body of a new transfer's request, so that each request sends
+// the same body. If the transfer exists already, its recorded version is used, and the body need
+// not exist any more.
+func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
+	if spec.BodySource == "" {
+		return nil
+	}
+	store := s.Stores.For(ctx).At(spec.BodySource)
+	if store == nil {
+		return &errcode.Error{
+			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",
+			Message: "this node has no store for " + Scheme(spec.BodySource) + ":// bodies",
+		}
+	}
+	info, err := store.Stat(ctx, Name(spec.BodySource))
+	if err == nil {
+		spec.BodyPin = send.PinOf(info)
+		return nil
+	}
+	if snap, missing := s.Find(ctx, spec.ID); missing == nil && snap.State.Spec.BodySource == spec.BodySource {
+		spec.BodyPin = snap.State.Spec.BodyPin
+		return nil
+	}
+	e := record.AsError(err)
+	e.Op, e.Field = "create transfer", "bodySource"
+	if storage.KindOf(err) == storage.ErrNotFound {
+		e.Code, e.Message = errcode.Body, "there is nothing at the place of the body"
+	}
+	return e
+}

@@ -1,0 +1,31 @@
+package places
+
+import (
+	"context"
+	"time"
+
+	"godwit/transfer/locator"
+	"godwit/transfer/request"
+)
+
+// CheckStored refuses a new transfer whose source does not exist. A transfer that exists already
+// may not need its source any more.
+func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
+	if !locator.SchemeOf(spec.Source).IsStore() {
+		return nil
+	}
+	err := s.checkSpooled(spec)
+	if err == nil {
+		_, err = s.pinSource(ctx, spec)
+	}
+	if err == nil {
+		err = checkAge(spec, time.Now())
+	}
+	if err == nil {
+		return nil
+	}
+	if _, missing := s.Find(ctx, spec.ID); missing == nil {
+		return nil
+	}
+	return err
+}

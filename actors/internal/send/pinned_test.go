@@ -1,0 +1,61 @@
+package send
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"godwit/actors/internal/fetch"
+	"godwit/storage"
+	"godwit/transfer/request"
+)
+
+// files is a store whose objects are files, as in a folder.
+type files struct {
+	storage.ObjectStore
+	info storage.ObjectInfo
+}
+
+func (f files) Open(_ context.Context, name string, _ int64) (io.ReadCloser, storage.ObjectInfo, error) {
+	file, err := os.Open(name)
+	return file, f.info, err
+}
+
+func TestFileChangesWhileItIsRead(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(path string) error
+		lost   bool
+	}{
+		"rewritten": {func(path string) error { return os.WriteFile(path, []byte("ABCDEFGH"), 0o600) }, true},
+		"removed":   {os.Remove, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			path, made := filepath.Join(t.TempDir(), "f"), time.Unix(1e9, 0)
+			if err := os.WriteFile(path, []byte("abcdefgh"), 0o600); err != nil {
+				t.Fatal(err)
+			} else if err := os.Chtimes(path, made, made); err != nil {
+				t.Fatal(err)
+			}
+			store := files{info: storage.ObjectInfo{Size: 8, ModTime: made}}
+			content := NewContent(fetch.NewRun(t.Context()), []request.Segment{{Source: path, Pin: PinOf(store.info)}},
+				storedIn(store), func(int64) {})
+			r, err := content.Open(t.Context(), 0, 8)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Close()
+			if _, err := io.ReadFull(r, make([]byte, 4)); err != nil {
+				t.Fatal(err)
+			} else if err := tc.change(path); err != nil {
+				t.Fatal(err)
+			}
+			rest, err := io.ReadAll(r)
+			if lost := content.Lost() != nil; lost != tc.lost || (err != nil) != lost || (len(rest) < 4) != lost {
+				t.Errorf("read %q, %v; lost: %v", rest, err, content.Lost())
+			}
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package sets
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// Config is the configuration that the groups and tasks of a node share.
+type Config struct {
+	// Self is this incarnation of the node; Alone: it has no cluster.
+	Self    ownership.Owner
+	Alone   bool
+	Cluster Cluster
+	Records *record.Store
+	// Retention is how long ended groups and tasks are kept.
+	Retention record.Retention
+	// Delivery makes the attempts of tasks.
+	Delivery *Deliverer
+	Meter    Meter
+	Logger   *slog.Logger
+	Random   func() float64
+	// Reached is called with each step between the end of a group's last member and the delivery
+	// of its task, for tests.
+	Reached func(point string)
+	// OtherOwner returns the owner of a record that this node may not write, or ownership.Nobody.
+	OtherOwner func(ctx context.Context, written *recordpb.Envelope) ownership.Owner
+	// NewScope returns the scope for an actor of this incarnation.
+	NewScope func() *owner.Scope
+	// Lists receives [Listed] for each record.
+	Lists *actor.PID
+}
+
+// Cluster sends requests to transfers, groups and tasks on all nodes.
+type Cluster interface {
+	Requester
+	// Members returns all transfers of a group, including ended ones.
+	Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error)
+}
+
+// Meter counts decisions of completion groups ("fired", "failed"), and attempts of tasks ("ok",
+// "failed"). Implementations must be safe for concurrent use and must not block.
+type Meter interface {
+	GroupTrigger(result string)
+	TaskDelivery(result string)
+}
+
+// Start has the arguments for the actor of a group or task.
+type Start struct {
+	At record.Address
+	// Reports is the actor that gets its reports.
+	Reports *actor.PID
+	// Expiry is until when it is kept after its end. It is shared with the shard.
+	Expiry *record.Expiry
+}
+
+// New returns the actor of a group or task.
+func New(cfg *Config, start Start) actor.Actor {
+	e := &entity{Start: start, cfg: cfg}
+	e.Actor = owner.New(e, cfg.NewScope)
+	switch start.At.Kind {
+	case record.KindCompletion:
+		e.logic = &completionLogic{entity: e}
+	case record.KindGroup:
+		e.logic = &groupLogic{entity: e}
+	default:
+		e.logic = &taskLogic{entity: e}
+	}
+	return e
+}
+
+// Reports of an entity. All go to Reports, except Listed, which goes to Lists.
+type (
+	// Owned reports that another owner has the record and has not ended. The entity reads the
+	// record again when it gets [Reread].
+	Owned struct {
+		At    record.Address
+		Owner ownership.Owner
+	}
+	// Reread makes an entity read its record again.
+	Reread struct{}
+	// Idle reports that there is nothing to do; LastSeen is the number of the last request that
+	// the entity has seen. Absent: it does not exist.
+	Idle struct {
+		At       record.Address
+		LastSeen int
+		Absent   bool
+		// Until is when it has something to do, zero for never.
+		Until time.Time
+		// Version is that of its record.
+		Version storage.Version
+	}
+	// Lost reports that another owner has written the record.
+	Lost struct{ At record.Address }
+	// Faulty reports that the record is invalid.
+	Faulty struct {
+		At  record.Address
+		Err *errcode.Error
+	}
+	// Listed reports that a record exists, or is deleted.
+	Listed struct {
+		At   record.Address
+		Gone bool
+	}
+)

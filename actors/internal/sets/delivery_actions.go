@@ -1,0 +1,66 @@
+package sets
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/webhook"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+)
+
+// Actions are the functions that tasks need. Each may be nil if this node does not support it.
+type Actions struct {
+	// Deliver sends a webhook. *webhook.Client has it.
+	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
+	// Run runs one of the commands that the node's configuration names.
+	Run func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult
+	// Channel returns the webhook for the notifications of a channel.
+	Channel func(name string) (request.Webhook, bool)
+	// Member renders a member of a group for Finished.
+	Member func(*record.Snapshot) ([]byte, error)
+	// Finished returns the event for a finished group with all members; Summary returns it with a
+	// link to them.
+	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
+	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
+	// Notice returns the event for a notification.
+	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
+}
+
+// CommandResult is the result of a command.
+type CommandResult struct {
+	Exit    int
+	HasExit bool
+	// Output is the end of its output.
+	Output string
+	// Err is nil if it exited with 0.
+	Err *errcode.Error
+}
+
+// Guarded returns actions that do not send or run anything while check fails, because a stale
+// owner must not do that. They call busy when they start, and its result when they end.
+func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
+	deliver, run := o.Deliver, o.Run
+	if deliver != nil {
+		o.Deliver = func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
+			defer busy()()
+			if err := check(ctx, "deliver", d.ID); err != nil {
+				return webhook.Answer{}, record.StoreError(err)
+			}
+			return deliver(ctx, d)
+		}
+	}
+	if run != nil {
+		o.Run = func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult {
+			defer busy()()
+			if err := check(ctx, "run", taskID); err != nil {
+				return CommandResult{Err: record.StoreError(err)}
+			}
+			return run(ctx, name, stdin, taskID, attempt)
+		}
+	}
+	return o
+}

@@ -1,0 +1,62 @@
+package shard
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sets"
+)
+
+// Config is the configuration that all shards of an incarnation share.
+type Config struct {
+	// The configuration of transfers.
+	job.Config
+	// Sets is for groups and tasks.
+	Sets *sets.Config
+	// Claims decides which records may be written.
+	Claims *ownership.Claims
+	// Registry is the actor that shards report to.
+	Registry *actor.PID
+	// Pool runs the actors.
+	Pool *owner.Pool
+	// Index has all transfers of the node.
+	Index Index
+	// Summaries has the ended records of the node; it may be nil.
+	Summaries *index.Summaries
+	// Verifying has an element for each shard that reads the records of unverified summaries; its
+	// capacity is their limit.
+	Verifying chan struct{}
+	// ReadTimeout is the timeout for reading the record of an unknown transfer.
+	ReadTimeout time.Duration
+}
+
+// Index has the transfers of all shards. It is safe for concurrent use.
+type Index interface {
+	// Put adds or replaces an entry, which must not change any more.
+	Put(e *index.Entry)
+	// Remove removes a transfer whose record was never written, or is deleted.
+	Remove(e *index.Entry)
+}
+
+// Messages between shards and their registry.
+type (
+	// Loaded reports that a shard has loaded all its transfers. Unverified: [Verified] will follow.
+	Loaded struct {
+		Shard      int
+		Unverified bool
+	}
+	// verified reports that a shard has read the records of all unverified summaries.
+	verified struct{ Shard int }
+	// empty reports that a shard has released everything. It still answers pending requests.
+	empty struct{ Shard int }
+	// load makes a shard load the records with these keys, and add those that have ended.
+	load struct {
+		Keys  []string
+		Ended []index.Summary
+	}
+)

@@ -1,0 +1,10 @@
+// Package shard has the actors that run the shards of this node.
+//
+// A shard knows all transfers, groups and tasks whose ids hash to it, and starts actors for those that
+// have something to do. It responds for the others, reports members to their groups, and deletes
+// expired records.
+//
+// The registry starts and stops shards as the table of owners requires, forwards requests to them,
+// and keeps what concerns several shards: lists, counts, and which transfer writes to which
+// destination. Neither decides what a transfer does.
+package shard

@@ -1,0 +1,133 @@
+package shard
+
+import (
+	"context"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// A shard knows most ended records only by their summaries (see [index.Summaries]). A request
+// for one reads its record, as it does for any record without an actor.
+
+// verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
+const verifyDelay = 2 * time.Second
+
+// recordsVerified has the records of summaries that were unverified.
+type recordsVerified struct{ records []listed }
+
+// addSummaries adds the transfers, completion groups and tasks that have ended, and starts to read
+// the records of unverified ones. It reports whether there are any of those.
+func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverified bool) {
+	var ids []string
+	for i := range ended {
+		summary := &ended[i]
+		if summary.Entry == nil {
+			s.addEndedEntity(ctx, summary)
+			continue
+		}
+		t := &transferRow{entry: summary.Entry, unverified: summary.Unverified}
+		s.transfers[t.entry.ID] = t
+		s.cfg.Index.Put(t.entry)
+		if t.unverified {
+			ids = append(ids, t.entry.ID)
+			continue
+		}
+		s.scheduleExpiry(ctx, t)
+		s.reportEndAgain(t.entry)
+	}
+	if len(ids) > 0 {
+		s.scope.Go(ctx, func(c context.Context) any { return s.readUnverified(c, ids) })
+	}
+	return len(ids) > 0
+}
+
+// addEndedEntity adds an entity that needs no actor until it expires. One that has just ended gets
+// an actor, which reports the end again.
+func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
+	ctx.Send(s.cfg.Registry, &sets.Listed{At: summary.At})
+	r := s.findOrAdd(summary.At)
+	if time.Since(summary.Finished()) < 2*sets.MemberCheckInterval {
+		s.start(ctx, r)
+		return
+	}
+	r.schedule(ctx, r.expiry.At(summary.Finished(), time.Now(), s.cfg.Sets.Retention))
+}
+
+// readUnverified reads records one after another, in only a few shards at a time.
+func (s *shard) readUnverified(ctx context.Context, ids []string) *recordsVerified {
+	out := &recordsVerified{}
+	_ = retry.Sleep(ctx, verifyDelay) // the select handles the end of ctx
+	select {
+	case s.cfg.Verifying <- struct{}{}:
+		defer func() { <-s.cfg.Verifying }()
+	case <-ctx.Done():
+		return out
+	}
+	ctx = storage.WithPriority(ctx, storage.PriorityBackground)
+	for _, id := range ids {
+		out.records = append(out.records, s.readEntry(ctx, id))
+	}
+	return out
+}
+
+func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
+	for _, l := range msg.records {
+		if s.dropUnverified(l) { // otherwise a request has read the record meanwhile
+			s.addRecord(ctx, l)
+		}
+	}
+	ctx.Request(s.cfg.Registry, &verified{Shard: s.number})
+}
+
+// dropUnverified removes an unverified transfer whose record was read or found to be deleted.
+// Unless it was deleted, the caller adds it again. It reports whether it has removed one.
+func (s *shard) dropUnverified(l listed) bool {
+	t, fault := s.transfers[l.entry.ID], l.entry.Fault
+	if t == nil || !t.unverified || fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined {
+		return false
+	}
+	delete(s.transfers, l.entry.ID)
+	if fault != nil {
+		s.cfg.Index.Remove(t.entry)
+	}
+	if l.endedVersion == "" {
+		s.forgetSummary(l.entry.ID)
+	}
+	return true
+}
+
+// known returns a transfer, and false if its record must be read before it may handle a request.
+func (s *shard) known(id string) (*transferRow, bool) {
+	t, ok := s.transfers[id]
+	return t, ok && !t.unverified
+}
+
+// summarize keeps the summary of a transfer whose record has ended with this version, "" for none.
+func (s *shard) summarize(t *transferRow, version storage.Version) {
+	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
+		s.cfg.Summaries.Add(index.TransferSummary(t.entry, version))
+	}
+}
+
+func (s *shard) forgetSummary(id string) {
+	s.cfg.Summaries.Remove(record.Address{Kind: record.KindTransfer, ID: id})
+}
+
+// summarizeEntity keeps the summary of an idle completion group or task, which has ended unless it
+// does not exist.
+func (s *shard) summarizeEntity(r *entityRow, msg *sets.Idle) {
+	switch {
+	case msg.Absent:
+		s.cfg.Summaries.Remove(r.at)
+	case r.at.Kind != record.KindGroup && !msg.Until.IsZero():
+		s.cfg.Summaries.Add(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))
+	}
+}

@@ -1,0 +1,302 @@
+package shard
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	"godwit/panics"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// rereadDelay is when records of another owner are checked again.
+const rereadDelay = time.Second
+
+// turnGrace is how long a member of a transfer group keeps its turn after its node has ended,
+// without asking the group, whose node may have ended too. Later the group may be closed by its
+// timetable.
+const turnGrace = 30 * time.Second
+
+type (
+	// listed is an entry from a record, with the other owner that still has it, or nil. mayResume:
+	// it need not wait any more.
+	listed struct {
+		entry     index.Entry
+		owner     *ownership.Owner
+		mayResume bool
+		// endedVersion is the version of the record if the transfer has ended and has no work left.
+		endedVersion storage.Version
+		// interrupted is the record if the transfer was running.
+		interrupted *recentRecord
+	}
+	// recordsListed has the records of a loaded shard.
+	recordsListed struct {
+		records  []listed
+		entities []record.Address
+		ended    []index.Summary
+	}
+	// recordsRead has records that were read again.
+	recordsRead struct{ records []listed }
+	// ownersDue starts a check whether the owners of waiting records have ended; ownersEnded has
+	// those that have.
+	ownersDue   struct{}
+	ownersEnded struct{ owners map[ownership.Owner]bool }
+)
+
+// recentRecord is a record that was read when its shard was loaded.
+type recentRecord struct {
+	rec  *record.Transfer
+	read time.Time
+}
+
+// takeRecent returns the record of an interrupted transfer if it was read a moment ago, which saves
+// its actor a read during a takeover. If the record has changed since, the actor's claim fails.
+func (t *transferRow) takeRecent() *record.Transfer {
+	recent := t.interrupted
+	if t.interrupted = nil; recent == nil || time.Since(recent.read) > rereadDelay {
+		return nil
+	}
+	return recent.rec
+}
+
+// receiveRecords handles the results of reading records.
+func (s *shard) receiveRecords(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *load:
+		s.onLoadPermit(ctx, msg)
+	case *recordsListed:
+		s.onListed(ctx, msg)
+	case *recordsVerified:
+		s.onVerified(ctx, msg)
+	case *recordsRead:
+		s.onRead(ctx, msg)
+	case *ownersDue:
+		s.onOwnersDue(ctx)
+	case *ownersEnded:
+		s.onOwnersEnded(ctx, msg)
+	case *lookedUp:
+		s.onLookedUp(ctx, msg)
+	case *endRead:
+		s.onEndRead(ctx, msg)
+	}
+}
+
+// onLoadPermit loads the shard's records.
+func (s *shard) onLoadPermit(ctx actor.Context, msg *load) {
+	s.scope.Go(ctx, func(c context.Context) any {
+		transfers, entities := record.SplitKeys(msg.Keys)
+		return &recordsListed{records: s.readEntries(c, transfers), entities: entities, ended: msg.Ended}
+	})
+}
+
+// parallelReads is how many records a shard reads in parallel while it loads.
+const parallelReads = 4
+
+func (s *shard) readEntries(ctx context.Context, ids []string) []listed {
+	out := make([]listed, len(ids))
+	var reads errgroup.Group
+	for first := range min(parallelReads, len(ids)) {
+		reads.Go(panics.Func(ctx, func() error {
+			for i := first; i < len(ids); i += parallelReads {
+				out[i] = s.readEntry(ctx, ids[i])
+			}
+			return nil
+		}))
+	}
+	panics.Raise(reads.Wait())
+	return out
+}
+
+// readEntry reads a record, and retries until it succeeds.
+func (s *shard) readEntry(ctx context.Context, id string) listed {
+	return s.listRecord(ctx, id, func() (*record.Transfer, *errcode.Error) { return s.cfg.Records.ReadWithRetry(ctx, id) })
+}
+
+// listRecord returns the entry for the record that read returns. An invalid record is listed as a
+// failed transfer.
+func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.Transfer, *errcode.Error)) (l listed) {
+	defer func() {
+		if e := panics.Recovered(recover()); e != nil {
+			e.Log(s.cfg.Logger, "reading a record panicked", slog.String("transfer", id))
+			l = listed{entry: index.FaultyEntry(id, record.Quarantined(id, e))}
+		}
+	}()
+	rec, err := read()
+	if err != nil {
+		return listed{entry: index.FaultyEntry(id, err)}
+	}
+	state := rec.State()
+	record.UseMonotonicClock(state, time.Now())
+	l.entry = index.EntryOf(state)
+	if l.entry.Terminal() && !l.entry.NeedsCleanup {
+		l.endedVersion = rec.Version
+	}
+	if l.entry.Runs() {
+		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
+	}
+	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)
+	l.entry.Turn = l.entry.Group() != "" && l.entry.Runs() && time.Since(state.Updated) < turnGrace
+	if s.cfg.HasOtherOwner(ctx, rec) {
+		l.owner = new(s.cfg.Claims.Writer(rec.Envelope))
+	}
+	return l
+}
+
+func (s *shard) onListed(ctx actor.Context, msg *recordsListed) {
+	for _, l := range msg.records {
+		s.addRecord(ctx, l)
+	}
+	for _, at := range msg.entities {
+		ctx.Send(s.cfg.Registry, &sets.Listed{At: at})
+		s.start(ctx, s.findOrAdd(at))
+	}
+	unverified := s.addSummaries(ctx, msg.ended)
+	ctx.Request(s.cfg.Registry, &Loaded{Shard: s.number, Unverified: unverified})
+}
+
+// addRecord adds a transfer from its record, unless it is known or was deleted meanwhile.
+func (s *shard) addRecord(ctx actor.Context, l listed) {
+	if _, ok := s.transfers[l.entry.ID]; ok || l.entry.Fault != nil && l.entry.Fault.Code == errcode.NotFound {
+		return
+	}
+	t := &transferRow{child: child{fault: l.entry.Fault}}
+	s.transfers[l.entry.ID] = t
+	if t.fault != nil {
+		s.cfg.Logger.Error("record set aside", slog.String("transfer", l.entry.ID), slog.Any("error", t.fault))
+	}
+	s.applyRecord(ctx, t, l)
+}
+
+// applyRecord sets the entry of a transfer from its record, and starts what the transfer needs if
+// it belongs to this node.
+func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
+	e := l.entry
+	t.entry, t.otherOwner = &e, l.owner
+	if t.otherOwner != nil {
+		s.checkOwnersLater(ctx)
+	} else {
+		t.entry.Requeue()
+		t.interrupted = l.interrupted
+	}
+	if s.cfg.OnDemand && !t.entry.Terminal() {
+		t.entry.Pause()
+	}
+	s.cfg.Index.Put(t.entry)
+	s.summarize(t, l.endedVersion)
+	s.scheduleExpiry(ctx, t)
+	s.scheduleWake(ctx, t)
+	s.reportEndAgain(t.entry)
+	s.proceed(ctx, t)
+	if l.mayResume && t.otherOwner == nil {
+		s.wake(ctx, t)
+	}
+}
+
+// reportEndAgain reports the end of a transfer to its completion group, because the node that
+// recorded it may have ended before it reported it. The group finds older ends by itself.
+func (s *shard) reportEndAgain(e *index.Entry) {
+	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*sets.MemberCheckInterval {
+		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
+	}
+}
+
+// checkOwnersLater schedules a check whether the owners of waiting records have ended.
+func (s *shard) checkOwnersLater(ctx actor.Context) {
+	if !s.ownerCheckScheduled {
+		s.ownerCheckScheduled = true
+		owner.SendLater(ctx, rereadDelay, &ownersDue{})
+	}
+}
+
+func (s *shard) onOwnersDue(ctx actor.Context) {
+	s.ownerCheckScheduled = false
+	owners := map[ownership.Owner]bool{}
+	for _, t := range s.transfers {
+		if t.otherOwner != nil {
+			owners[*t.otherOwner] = true
+		}
+	}
+	for _, r := range s.entities {
+		if r.owner != ownership.Nobody {
+			owners[r.owner] = true
+		}
+	}
+	if len(owners) == 0 || s.leaving {
+		return
+	}
+	s.scope.Go(ctx, func(c context.Context) any {
+		maps.DeleteFunc(owners, func(o ownership.Owner, _ bool) bool { return !s.cfg.Claims.MayTake(c, o) })
+		return &ownersEnded{owners: owners}
+	})
+}
+
+// onOwnersEnded reads records again whose owners have ended, because they may have changed.
+func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
+	var ids []string
+	for id, t := range s.transfers {
+		if t.otherOwner != nil && t.pid == nil && msg.owners[*t.otherOwner] {
+			ids = append(ids, id)
+		}
+	}
+	s.reread(ctx, ids)
+	for _, r := range s.entities {
+		if r.owner != ownership.Nobody && r.pid != nil && msg.owners[r.owner] {
+			r.owner = ownership.Nobody
+			ctx.Send(r.pid, &sets.Reread{})
+		}
+	}
+	s.checkOwnersLater(ctx)
+}
+
+func (s *shard) reread(ctx actor.Context, ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	s.scope.Go(ctx, func(c context.Context) any {
+		out := &recordsRead{}
+		for _, id := range ids {
+			out.records = append(out.records, s.readEntry(c, id))
+		}
+		return out
+	})
+}
+
+func (s *shard) onRead(ctx actor.Context, msg *recordsRead) {
+	for _, l := range msg.records {
+		t, ok := s.transfers[l.entry.ID]
+		switch {
+		case !ok || t.otherOwner == nil:
+		case t.pid != nil: // it is looked at again
+		case l.entry.Fault != nil:
+			e := l.entry
+			t.fault, t.otherOwner, t.entry = e.Fault, nil, &e
+			s.cfg.Index.Put(t.entry)
+		default:
+			s.applyRecord(ctx, t, l)
+			s.publish(t)
+		}
+	}
+}
+
+// publish publishes the end of a transfer that another node had.
+func (s *shard) publish(t *transferRow) {
+	id, ours := t.entry.ID, t.otherOwner == nil
+	if !t.entry.Terminal() {
+		return
+	}
+	panics.Go(s.scope, func() {
+		if res := s.snapshotOf(s.scope, id, ours); res.Err == nil {
+			s.cfg.Publish(id, res.Snapshot)
+		}
+	})
+}

@@ -1,0 +1,42 @@
+package shard
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+)
+
+// RegistryConfig is the configuration of a registry.
+type RegistryConfig struct {
+	// Self is the first incarnation of this node; Alone: it has no cluster.
+	Self    ownership.Owner
+	Alone   bool
+	Records *record.Store
+	// Ended are transfers whose records are only read when they are needed; nil for none.
+	Ended *index.Ended
+	// Summarize: summaries of ended records are kept in the store, and read in place of the records.
+	Summarize bool
+	Nodes     *ownership.Nodes
+	// Owners receives the owners of all shards.
+	Owners *ownership.Directory
+	// Hint tells a member that the table of owners has changed.
+	Hint func(ctx context.Context, member placement.Member) error
+	// Shards returns the configuration for the shards of an incarnation.
+	Shards func(self ownership.Owner, registry *actor.PID) *Config
+	// Admission is the actor that grants slots.
+	Admission *actor.PID
+	// HandoverGrace is how long transfers may finish their parts when the node stops,
+	// RebalanceGrace when it continues to run.
+	HandoverGrace, RebalanceGrace time.Duration
+	// Failed is called when the node cannot continue.
+	Failed func(error)
+	Meter  index.Meter
+	Logger *slog.Logger
+}

@@ -1,0 +1,82 @@
+package shard
+
+import (
+	"context"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/owner"
+	"godwit/actors/record"
+	"godwit/storage"
+)
+
+// The keys of a shard are listed before it is used. Most shards of most stores are empty, so one
+// call lists many of them, and a shard without records gets no actor until it is needed.
+
+type (
+	// keysListed has the keys of some shards, including empty ones. Number increases with every
+	// listing.
+	keysListed struct {
+		scope  *owner.Scope
+		number int
+		keys   map[int]index.Contents
+	}
+)
+
+// listKeys lists the keys of shards and sends them page by page as keysListed.
+func (r *registry) listKeys(ctx actor.Context, shards []int) {
+	if len(shards) == 0 {
+		return
+	}
+	slices.Sort(shards)
+	r.listings++
+	current, number, self, root := r.lists, r.listings, ctx.Self(), ctx.ActorSystem().Root
+	each, summaries := r.cfg.Records.EachShard, r.summaries
+	if r.listsByFolder(len(shards)) {
+		each = r.cfg.Records.EachFolder
+		later := slices.DeleteFunc(slices.Clone(shards), func(n int) bool { return r.urgent[n] })
+		shards = append(slices.DeleteFunc(shards, func(n int) bool { return !r.urgent[n] }), later...)
+	}
+	current.Go(ctx, func(c context.Context) any {
+		contentsOf := summaries.Read(c, shards)
+		each(c, shards, func(found map[int][]storage.Listed) {
+			msg := &keysListed{scope: current, number: number, keys: map[int]index.Contents{}}
+			for n, listed := range found {
+				msg.keys[n] = contentsOf(n, listed)
+			}
+			root.Send(self, msg)
+		})
+		return nil
+	})
+}
+
+// listsByFolder reports whether some new shards are a small part of a store with more than one
+// page of keys, as estimated from the other shards of this node.
+func (r *registry) listsByFolder(shards int) bool {
+	others := len(r.shards) - shards
+	return shards <= record.Shards/4 && others > 0 && r.index.Len()*record.Shards/others > record.ListPage
+}
+
+// onKeysListed starts to load the records of new shards.
+func (r *registry) onKeysListed(ctx actor.Context, msg *keysListed) {
+	if msg.scope != r.lists {
+		return // of shards that were fenced
+	}
+	for n, found := range msg.keys {
+		run := r.shards[n]
+		if run == nil || run.state != shardListing || msg.number < run.listing { // from before another node had the shard
+			continue
+		}
+		r.summaries.Acquire(n, &found)
+		switch keys := r.leaveUnread(run, found.Keys); {
+		case len(keys)+len(found.Ended) == 0:
+			run.state = shardReady
+		default:
+			run.state, run.keys, run.ended = shardLoading, keys, found.Ended
+			r.loading = append(r.loading, n)
+		}
+	}
+	r.load(ctx)
+}

@@ -1,0 +1,209 @@
+package shard
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/message"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/transfer/errcode"
+)
+
+// parallelLoads is how many shards load their records in parallel, to limit the load on the store.
+const parallelLoads = 32
+
+// parallelVerifications is how many shards read the records of unverified summaries in parallel.
+const parallelVerifications = 16
+
+// shardState is the state of a shard on this node.
+type shardState int
+
+const (
+	// shardListing: its keys are being listed.
+	shardListing shardState = iota
+	// shardLoading: it waits for a permit, or loads its records.
+	shardLoading
+	// shardReady: it knows all its transfers.
+	shardReady
+	// shardLeaving: it releases its transfers, and still answers requests.
+	shardLeaving
+	// shardEnding: it has released everything, and gets no more messages.
+	shardEnding
+)
+
+// shardRow is a shard of this node.
+type shardRow struct {
+	state shardState
+	// pid is nil if the shard has no records and was not needed yet.
+	pid *actor.PID
+	// listing is the number of the first listing that is valid for this shard; keys are those
+	// whose records are not loaded yet.
+	listing int
+	keys    []string
+	// ended are the summaries that replace the other records. unverified: some may be outdated.
+	ended      []index.Summary
+	unverified bool
+	// unread are the keys of records that are only read when they are needed; readsRest: they are
+	// being read.
+	unread    []string
+	readsRest bool
+	// gained is when this node acquired the shard.
+	gained time.Time
+	// finish is the number of the orders to release the shard, 0 for none; restart: the node has
+	// acquired it again, and starts it when its actor has ended.
+	finish  uint64
+	restart bool
+	// permitted: it has a permit and loads its records.
+	permitted bool
+	entities  map[record.Address]struct{}
+}
+
+// releaseShard stops a shard: running transfers finish their parts and are recorded as released.
+func (r *registry) releaseShard(ctx actor.Context, n int) {
+	run := r.shards[n]
+	if run.state >= shardLeaving {
+		return
+	}
+	r.endLoading(n, run)
+	if run.pid == nil {
+		r.ended(ctx, n, run)
+		return
+	}
+	run.state = shardLeaving
+	ctx.Send(run.pid, &message.StopAll{Grace: r.grace()})
+}
+
+// onShardEmpty stops the actor of a shard after it has handled all its messages: otherwise some
+// would never be answered.
+func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
+	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
+		run.state = shardEnding
+		ctx.Poison(run.pid)
+	}
+}
+
+// isRunBy reports whether an actor is that of the shard, which has none while it waits for its
+// permit to load. Others may still be stopping.
+func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run.pid.Equal(pid) }
+
+// grace returns how long transfers may finish their parts. There is more time if the node
+// continues to run.
+func (r *registry) grace() time.Duration {
+	if self := r.topology.Member(r.self.Node); r.stopping || self == nil || self.Draining || self.State == placement.Draining {
+		return r.cfg.HandoverGrace
+	}
+	return r.cfg.RebalanceGrace
+}
+
+// load starts to load shards. Those with interrupted transfers do not wait for others.
+func (r *registry) load(ctx actor.Context) {
+	waiting := r.loading[:0]
+	for _, n := range r.loading {
+		if r.permits < parallelLoads || r.urgent[n] {
+			r.permit(ctx, n)
+		} else {
+			waiting = append(waiting, n)
+		}
+	}
+	r.loading = waiting
+	r.answerLoaded(ctx)
+}
+
+func (r *registry) permit(ctx actor.Context, n int) {
+	run := r.shards[n]
+	run.permitted = true
+	r.permits++
+	ctx.Send(r.actorOf(ctx, n, run), &load{Keys: run.keys, Ended: run.ended})
+	run.keys, run.ended = nil, nil
+}
+
+// endLoading removes a shard from the queue, or takes its permit back.
+func (r *registry) endLoading(n int, run *shardRow) {
+	if run.permitted {
+		run.permitted = false
+		r.permits--
+		return
+	}
+	for i, waiting := range r.loading {
+		if waiting == n {
+			r.loading = append(r.loading[:i], r.loading[i+1:]...)
+			return
+		}
+	}
+}
+
+func (r *registry) onShardLoaded(ctx actor.Context, msg *Loaded) {
+	run := r.shards[msg.Shard]
+	if run == nil || run.state != shardLoading && !run.readsRest || run.state > shardReady || !run.isRunBy(ctx.Sender()) {
+		return
+	}
+	r.endLoading(msg.Shard, run)
+	run.state, run.readsRest, run.unverified = shardReady, false, msg.Unverified
+	r.load(ctx)
+	if len(r.loading)+r.permits == 0 {
+		r.releaseHeld(ctx)
+	}
+}
+
+func (r *registry) onShardVerified(ctx actor.Context, msg *verified) {
+	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
+		run.unverified = false
+	}
+}
+
+// allLoaded reports whether this node has all its shards and knows their transfers.
+func (r *registry) allLoaded() bool {
+	if r.loaded || !r.complete || r.fenced {
+		return r.loaded
+	}
+	for _, run := range r.shards {
+		if run.state < shardReady {
+			return false
+		}
+	}
+	r.loaded = true
+	return true
+}
+
+func (r *registry) answerLoaded(ctx actor.Context) {
+	if len(r.loadWaiters) == 0 || !r.allLoaded() {
+		return
+	}
+	for _, pid := range r.loadWaiters {
+		ctx.Send(pid, &loaded{})
+	}
+	r.loadWaiters = nil
+}
+
+// onTerminated removes a shard whose actor has ended.
+func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
+	for n, run := range r.shards {
+		if run.pid == nil || !run.pid.Equal(msg.Who) {
+			continue
+		}
+		r.endLoading(n, run)
+		r.index.RemoveShard(n)
+		r.ended(ctx, n, run)
+		break
+	}
+	r.answerStopped(ctx)
+}
+
+// HandleFailure supervises the shards. A shard that panics has lost its transfers, so the node
+// stops. The next one loads them from the records.
+func (r *registry) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
+	sup.StopChildren(child)
+	r.cfg.Failed(errcode.Errorf(errcode.Internal, "shard %s failed: %v", child.Id, reason))
+}
+
+// onLinksChanged makes all transfers that wait for a link check it again.
+func (r *registry) onLinksChanged(ctx actor.Context, msg *message.LinksChanged) {
+	for _, run := range r.shards {
+		if run.pid != nil {
+			ctx.Send(run.pid, msg)
+		}
+	}
+}

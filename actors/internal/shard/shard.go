@@ -1,0 +1,391 @@
+package shard
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/index"
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	"godwit/transfer/errcode"
+)
+
+// shard has all transfers of one shard, and actors for those that have something to do.
+type shard struct {
+	cfg    *Config
+	number int
+	self   *actor.PID
+	// scope ends with the actor.
+	scope     *owner.Scope
+	transfers map[string]*transferRow
+	// entities are groups and tasks.
+	entities map[record.Address]*entityRow
+	// lookups are requests for transfers whose records are being read, by id.
+	lookups map[string][]message.Held
+	// ownerCheckScheduled: a check is scheduled whether other owners have ended.
+	ownerCheckScheduled bool
+	// began is when this node acquired the shard.
+	began time.Time
+	// sweeping deletes expired transfers.
+	sweeping alarm
+	waking   waking
+	// spawned counts started actors, so that their names are unique.
+	spawned int
+	// leaving: the shard is being released or stopped, and starts nothing new.
+	leaving bool
+	// cachedRecords counts the transfers with created.
+	cachedRecords int
+	// reports is the number of the last report to a transfer group, for their order.
+	reports uint64
+}
+
+// transferRow is a transfer of the shard. There may be very many, so fields that few of them need
+// are behind pointers.
+type transferRow struct {
+	child
+	// entry is shared with the index, so it is never changed but replaced, see edit.
+	entry *index.Entry
+	// otherOwner still owns the record although this node has the shard, nil if there is none; see
+	// [ownership.Claims].
+	otherOwner *ownership.Owner
+	// created is the record after its creation, so that it need not be read until an actor has it.
+	created *job.Created
+	// interrupted is the record of a transfer that was running on its last node, until it has an actor.
+	interrupted *recentRecord
+	// creator waits for the completion group to accept the transfer.
+	creator *creator
+	// crashed is the time of the actor's last crash, or nil.
+	crashed *time.Time
+	// report cancels the last report to its group, when there is a newer one.
+	report context.CancelFunc
+	// followed is when a client last followed it. It is shared with the actor.
+	followed atomic.Pointer[time.Time]
+	// expiry is until when it is kept after its end; see due.
+	expiry *record.Expiry
+
+	// writing: its record is being created, and requests are held.
+	writing bool
+	// joining: its completion group is being asked to accept it; adding: it existed before it was
+	// added to the group.
+	joining, adding bool
+	// restarting: its actor has crashed and is about to be restarted.
+	restarting bool
+	// retried: a retry was requested, and its actor may not have handled it yet.
+	retried bool
+	// wakeQueued: it is in the queue of transfers to wake.
+	wakeQueued bool
+	// purged: its record is deleted, and it is removed when its actor has ended.
+	purged bool
+	// unverified: its entry is from a summary that may be outdated, so it gets no actor until its
+	// record was read.
+	unverified bool
+}
+
+// edit returns a copy of the entry that may be changed until the index gets it.
+func (t *transferRow) edit() *index.Entry {
+	e := *t.entry
+	t.entry = &e
+	return t.entry
+}
+
+// creator is the request that created a transfer, and its answer.
+type creator struct {
+	to     *actor.PID
+	answer *message.Result
+	rec    *record.Transfer
+	// refused is why the completion group has refused the transfer.
+	refused *errcode.Error
+}
+
+// New returns the producer of a shard's actor.
+func New(cfg *Config, number int) actor.Producer {
+	return func() actor.Actor {
+		return &shard{
+			cfg: cfg, number: number, transfers: map[string]*transferRow{}, entities: map[record.Address]*entityRow{}, lookups: map[string][]message.Held{},
+			began: time.Now(),
+		}
+	}
+}
+
+func (s *shard) Receive(ctx actor.Context) {
+	switch msg := ctx.Message().(type) {
+	case *actor.Started:
+		s.onStarted(ctx)
+	case *actor.Stopping, *actor.Restarting:
+		s.onStopping(ctx)
+	case *actor.Stopped:
+		s.releaseAll(ctx) // requests for slots that were sent before the end
+	case *actor.Terminated:
+		s.onTerminated(ctx, msg)
+	case *message.Create:
+		s.onCreate(ctx, msg)
+	case *message.Command:
+		s.onRequest(ctx, msg)
+	case *message.Get:
+		s.onGet(ctx, msg)
+	case *askWriter:
+		s.onWriterAsked(ctx, msg)
+	case *recordWritten:
+		s.onWritten(ctx, msg)
+	case *admission.Granted:
+		s.onGranted(ctx, msg)
+	case *admission.ConnectionsChanged:
+		s.toRunning(ctx, msg.ID, msg)
+	case *admission.Preempt:
+		s.toRunning(ctx, msg.ID, msg)
+	case *MayMove:
+		ctx.Respond(s.mayMove(msg.Resumable))
+	case *job.Changed:
+		s.onChanged(ctx, msg)
+	case *message.Answer:
+		ctx.Send(msg.To, msg.Result)
+	case *job.RetryRefused:
+		if t, ok := s.transfers[msg.ID]; ok {
+			t.retried = false
+		}
+	case *job.Idle:
+		s.onIdle(ctx, msg)
+	case *job.Lost:
+		s.onLost(ctx, msg)
+	case *job.Released:
+		s.onReleased(ctx, msg)
+	case *message.LinksChanged:
+		s.onLinksChanged(ctx)
+	case *message.StopAll:
+		s.onStopAll(ctx, msg)
+	default:
+		if !s.receiveEntities(ctx) && !s.receiveMembers(ctx) && !s.receiveUpkeep(ctx) {
+			s.receiveRecords(ctx)
+		}
+	}
+}
+
+func (s *shard) onStarted(ctx actor.Context) {
+	s.self = ctx.Self()
+	s.scope = s.cfg.NewScope()
+}
+
+// onStopping answers all requests and withdraws those for slots.
+func (s *shard) onStopping(ctx actor.Context) {
+	s.scope.Stop()
+	s.sweeping.stop()
+	s.waking.next.stop()
+	s.waking.timeout.stop()
+	s.releaseAll(ctx)
+	for _, t := range s.transfers {
+		for _, h := range t.release() {
+			s.refuse(ctx, t, h.Message, h.Sender)
+		}
+		if t.creator != nil {
+			ctx.Send(t.creator.to, &message.Result{Err: record.OutcomeUnknown(t.entry.ID)})
+		}
+	}
+	for _, r := range s.entities {
+		r.schedule(ctx, time.Time{})
+		for _, h := range r.held {
+			s.refuseEntity(ctx, h.Sender, record.NotHere(r.at.ID))
+		}
+	}
+	s.refuseLookups(ctx)
+}
+
+func (s *shard) releaseAll(ctx actor.Context) {
+	ctx.Send(s.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: slices.Collect(maps.Keys(s.transfers))})
+}
+
+// activate runs the transfer's actor, for a request if there is one; a record just created
+// is handed over.
+func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Held) {
+	if t.pid != nil || s.leaving || t.otherOwner != nil || t.fault != nil {
+		return
+	}
+	t.restarting = false
+	cfg, id, self, began := &s.cfg.Config, t.entry.ID, ctx.Self(), s.began
+	first, given, read := true, s.takeCachedRecord(t), t.takeRecent()
+	s.spawn(ctx, &t.child, "t-"+id, func() actor.Actor {
+		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
+		first, given, read, request = false, nil, nil, nil
+		return job.New(cfg, start)
+	})
+}
+
+// deliver hands a request to the transfer's actor, which is started if need be.
+func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
+	t.retried = t.retried || isRetry(msg)
+	if t.writing || t.stopping {
+		t.hold(msg, sender)
+		return
+	}
+	if t.pid != nil {
+		t.send(ctx, msg, sender)
+		return
+	}
+	if s.activate(ctx, t, &message.Held{Message: msg, Sender: sender}); t.pid == nil {
+		t.retried = false
+		s.refuse(ctx, t, msg, sender)
+	}
+}
+
+// refuse answers what cannot be delivered; a slot is given back.
+func (s *shard) refuse(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
+	if _, ok := msg.(*admission.Granted); ok {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
+	}
+	if sender != nil {
+		ctx.Send(sender, &message.Result{Err: s.refusal(t)})
+	}
+}
+
+func (s *shard) refusal(t *transferRow) *errcode.Error {
+	switch {
+	case t.fault != nil:
+		return t.fault
+	case t.otherOwner != nil:
+		return record.OwnedElsewhere(s.cfg.Alone, t.entry.ID)
+	}
+	return record.NotHere(t.entry.ID)
+}
+
+func (s *shard) onRequest(ctx actor.Context, msg message.ForTransfer) {
+	t, ok := s.known(msg.TransferID())
+	if !ok {
+		s.lookUp(ctx, msg.TransferID(), msg, ctx.Sender())
+		return
+	}
+	s.deliver(ctx, t, msg, ctx.Sender())
+}
+
+func (s *shard) onGranted(ctx actor.Context, msg *admission.Granted) {
+	t, ok := s.transfers[msg.ID]
+	if !ok || s.leaving || t.otherOwner != nil || t.fault != nil || t.entry.Group() != "" && !t.entry.Turn {
+		ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
+		return
+	}
+	s.deliver(ctx, t, msg, nil)
+}
+
+// toRunning passes a message from admission to a transfer that has a slot.
+func (s *shard) toRunning(ctx actor.Context, id string, msg any) {
+	t, ok := s.transfers[id]
+	if ok && (t.pid != nil && !t.stopping || len(t.held) > 0) { // the grant may be held
+		s.deliver(ctx, t, msg, nil)
+	}
+}
+
+func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
+	t, ok := s.transfers[msg.State.Spec.ID]
+	if !ok {
+		return
+	}
+	before, now := t.entry, index.EntryOf(msg.State)
+	t.entry = &now
+	if before.Terminal() {
+		s.forgetSummary(before.ID)
+	}
+	t.retried = t.retried && t.entry.Terminal()
+	switch {
+	case before.CompletionGroup() == t.entry.CompletionGroup():
+		t.entry.Joined = t.entry.Joined || before.Joined
+	case t.entry.CompletionGroup() != "":
+		t.entry.Joined, t.adding = false, true
+	}
+	// What runs goes on in another group, as one that has its turn there, until that
+	// group takes it back.
+	t.entry.Turn = before.Turn
+	if before.Group() != t.entry.Group() {
+		t.entry.Turn = t.entry.Group() != "" && t.entry.Runs()
+	}
+	s.cfg.Index.Put(t.entry)
+	s.reportToSets(ctx, before, t)
+	s.scheduleExpiry(ctx, t)
+	s.scheduleWake(ctx, t)
+	if t.entry.Runs() {
+		s.endWake(ctx, t)
+	}
+}
+
+// reportToSets reports changes of a transfer to its groups.
+func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transferRow) {
+	ended, revived := t.entry.Terminal() && !before.Terminal(), before.Terminal() && !t.entry.Terminal()
+	if ended && t.entry.CompletionGroup() != "" {
+		s.cfg.Sets.Reached(sets.PointMemberRecorded)
+	}
+	if t.entry.CompletionGroup() != "" && (ended || revived && before.CompletionGroup() == t.entry.CompletionGroup()) {
+		s.reportToCompletion(t.entry.CompletionGroup(), t.entry.ID, t.entry.Phase())
+	}
+	if before.Group() != t.entry.Group() && before.Group() != "" {
+		s.leaveGroup(ctx, t, *before)
+	}
+	s.joinIfNeeded(ctx, t)
+	if t.entry.WantsSlot == t.entry.Turn {
+		s.reportToGroup(ctx, t)
+	}
+}
+
+// onIdle stops an idle actor, unless it got another request.
+func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
+	t, ok := s.transfers[msg.ID]
+	if ok && t.entry.Turn && !t.entry.WantsSlot {
+		// Only now everything in flight has ended.
+		s.reportToGroup(ctx, t)
+	}
+	if !ok || !t.isIdle(ctx, msg.LastSeen) {
+		return
+	}
+	if t.entry.Terminal() {
+		t.crashes = 0
+	}
+	s.summarize(t, msg.EndedVersion)
+	t.retried = false
+	t.stop(ctx)
+	s.endWake(ctx, t)
+}
+
+// onLost stops an actor that cannot continue. If its record is invalid, the transfer is shown as
+// failed; if another node owns it, it is checked again later.
+func (s *shard) onLost(ctx actor.Context, msg *job.Lost) {
+	t, ok := s.transfers[msg.ID]
+	if !ok || t.pid == nil {
+		return
+	}
+	ctx.Send(s.cfg.Admission, &admission.Release{ID: msg.ID})
+	t.poison(ctx)
+	if msg.Err.Code == errcode.NotOwner {
+		t.otherOwner = &ownership.Owner{} // not known yet
+		s.checkOwnersLater(ctx)
+		return
+	}
+	t.fault = msg.Err
+	t.edit().Fail(msg.Err.Code)
+	s.cfg.Index.Put(t.entry)
+	s.cfg.Publish(msg.ID, unusable(t))
+}
+
+func (s *shard) onTerminated(ctx actor.Context, msg *actor.Terminated) {
+	if s.entityEnded(ctx, msg.Who) {
+		s.maybeLeave(ctx)
+		return
+	}
+	if t := s.transferOf(msg.Who); t != nil {
+		t.pid, t.stopping, t.retried = nil, false, false
+		waiting := t.release()
+		if t.purged {
+			s.forget(ctx, t, waiting)
+			waiting = nil
+		}
+		for _, h := range waiting {
+			s.deliver(ctx, t, h.Message, h.Sender)
+		}
+	}
+	s.maybeLeave(ctx)
+}

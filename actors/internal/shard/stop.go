@@ -1,0 +1,52 @@
+package shard
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/job"
+	"godwit/actors/internal/message"
+)
+
+// onStopAll stops the shard gracefully.
+func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
+	s.leaving = true
+	s.stopEntities(ctx)
+	for _, id := range slices.Sorted(maps.Keys(s.transfers)) {
+		switch t := s.transfers[id]; {
+		case t.pid == nil || t.stopping:
+		case t.restarting:
+			// It has nothing to record, and would not hear of it for long.
+			t.stop(ctx)
+		default:
+			ctx.Send(t.pid, msg)
+		}
+	}
+	s.maybeLeave(ctx)
+}
+
+// onReleased stops the actor of a released transfer.
+func (s *shard) onReleased(ctx actor.Context, msg *job.Released) {
+	if t, ok := s.transfers[msg.ID]; ok && t.pid != nil {
+		t.poison(ctx)
+	}
+}
+
+func (s *shard) maybeLeave(ctx actor.Context) {
+	if !s.leaving {
+		return
+	}
+	for _, t := range s.transfers {
+		if t.pid != nil || t.writing {
+			return
+		}
+	}
+	for _, r := range s.entities {
+		if r.pid != nil {
+			return
+		}
+	}
+	ctx.Request(s.cfg.Registry, &empty{Shard: s.number})
+}

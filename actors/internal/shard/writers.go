@@ -1,0 +1,46 @@
+package shard
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/internal/message"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+type (
+	// askWriter asks a shard whether one of its transfers still writes to a destination, on behalf
+	// of a request for another transfer, which is refused in that case.
+	askWriter struct {
+		Writer, Destination, Op string
+		Request                 message.ForTransfer
+	}
+	// writerGone reports that it does not, after all earlier messages of the shard.
+	writerGone struct{ askWriter }
+)
+
+// isRetry reports whether a request retries a transfer.
+func isRetry(msg any) bool {
+	command, ok := msg.(*message.Command)
+	if !ok {
+		return false
+	}
+	_, ok = command.Event.(transfer.Retry)
+	return ok
+}
+
+// onWriterAsked answers for a transfer of this shard.
+func (s *shard) onWriterAsked(ctx actor.Context, msg *askWriter) {
+	if t := s.transfers[msg.Writer]; t != nil && (t.retried || !t.entry.Terminal()) && t.entry.Destination == msg.Destination {
+		ctx.Respond(&message.Result{Err: destBusy(msg.Op, msg.Request.TransferID(), msg.Writer)})
+		return
+	}
+	ctx.RequestWithCustomSender(s.cfg.Registry, &writerGone{*msg}, ctx.Sender())
+}
+
+func destBusy(op, id, writer string) *errcode.Error {
+	return &errcode.Error{
+		Code: errcode.DestBusy, Op: op, Subject: id, Field: "destination.url",
+		Message: "transfer " + writer + " is writing to this destination",
+	}
+}

@@ -1,0 +1,161 @@
+// Package tracing creates OpenTelemetry spans for the work of nodes on a transfer: one span from its
+// start, or from when a node took it over, until it ends, pauses or goes to another node.
+//
+// All spans of a transfer are in one trace, that of whoever created it if there is one, and
+// each links to the one before. The transfer's record says which one is open, so that the next
+// owner can export it when its own was killed.
+package tracing
+
+import (
+	"context"
+	"net"
+	"strconv"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	"go.opentelemetry.io/otel/trace"
+
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// Spans are those of one transfer. Without a Tracer they do nothing.
+type Spans struct {
+	Tracer trace.Tracer
+	// Node is the name of this node.
+	Node string
+	// export exports a span that has ended, once that is recorded.
+	export func()
+}
+
+// TakeOver ends the span of another owner, and begins one unless the transfer is held.
+func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool) {
+	last := rec.Body.GetSpan()
+	if s.Tracer == nil || last.GetStart() == nil {
+		return
+	}
+	if owner := rec.Envelope.GetOwner(); !owner.GetReleased() {
+		span := s.start(last, state, owner.GetNode())
+		span.SetAttributes(attribute.Int64("godwit.transfer.bytes", state.Done()))
+		span.SetStatus(codes.Error, "interrupted")
+		span.End(trace.WithTimestamp(state.Updated))
+	}
+	closeSpan(rec)
+	if !held {
+		s.begin(rec, state)
+	}
+}
+
+// Follow begins and ends spans as the transfer changes. It tells whether one began: that is to
+// be recorded, so that the next owner knows of it.
+func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began bool) {
+	if s.Tracer == nil || now.Phase.Status() == before.Phase.Status() {
+		return false
+	}
+	last := rec.Body.GetSpan()
+	open := last.GetStart() != nil
+	switch now.Phase.Status() {
+	case string(transfer.PhaseRunning):
+		if !open {
+			s.begin(rec, now)
+			return true
+		}
+	case string(transfer.PhaseQueued): // it goes on here, or is released
+	default:
+		if open {
+			end, state, done := time.Now(), *now, max(before.Done(), now.Done())
+			s.export = func() { s.end(last, &state, done, end) }
+			closeSpan(rec)
+		}
+	}
+	return false
+}
+
+// Recorded exports the span whose end is now in the record.
+func (s *Spans) Recorded() {
+	if s.export != nil {
+		s.export()
+		s.export = nil
+	}
+}
+
+// Released exports the span of a transfer that another node goes on with.
+func (s *Spans) Released(rec *record.Transfer, state *transfer.State) {
+	if s.Tracer != nil && rec != nil && rec.Body.GetSpan().GetStart() != nil {
+		s.end(rec.Body.GetSpan(), state, state.Done(), time.Now())
+	}
+}
+
+func (s *Spans) begin(rec *record.Transfer, state *transfer.State) {
+	previous := rec.Body.GetSpan().GetTraceparent()
+	traceID := parse(state.Spec.Traceparent).TraceID()
+	if !traceID.IsValid() {
+		traceID = parse(previous).TraceID()
+	}
+	ctx := withIdentity(context.Background(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: traceID}))
+	traceID, spanID := IDs{}.NewIDs(ctx)
+	id := trace.NewSpanContext(trace.SpanContextConfig{TraceID: traceID, SpanID: spanID, TraceFlags: trace.FlagsSampled})
+	rec.Body.Span = &recordpb.Span{Traceparent: format(id), Previous: previous, Start: record.Timestamp(time.Now())}
+}
+
+// closeSpan has the record say that no span is open.
+func closeSpan(rec *record.Transfer) {
+	last := rec.Body.GetSpan()
+	rec.Body.Span = &recordpb.Span{Traceparent: last.GetTraceparent(), Previous: last.GetPrevious()}
+}
+
+// start makes the span that a record describes.
+func (s *Spans) start(recorded *recordpb.Span, state *transfer.State, node string) trace.Span {
+	ctx := trace.ContextWithRemoteSpanContext(context.Background(), parse(state.Spec.Traceparent))
+	start := recorded.GetStart().AsTime()
+	options := []trace.SpanStartOption{trace.WithTimestamp(start), trace.WithAttributes(
+		attribute.String("godwit.transfer.id", state.Spec.ID), attribute.String("godwit.node", node),
+	), trace.WithAttributes(server(state)...)}
+	if link := parse(recorded.GetPrevious()); link.IsValid() {
+		options = append(options, trace.WithLinks(trace.Link{SpanContext: link}))
+	}
+	name := "download"
+	if state.Spec.Direction == request.Upload {
+		name = "upload"
+	}
+	_, span := s.Tracer.Start(withIdentity(ctx, parse(recorded.GetTraceparent())), name, options...)
+	for _, a := range state.History {
+		if a.Err != nil && !a.Time.Before(start) {
+			span.AddEvent("request failed", trace.WithTimestamp(a.Time), trace.WithAttributes(errorType(a.Err)))
+		}
+	}
+	return span
+}
+
+// end exports a span of this node; done is how many bytes are where they belong.
+func (s *Spans) end(recorded *recordpb.Span, state *transfer.State, done int64, at time.Time) {
+	span := s.start(recorded, state, s.Node)
+	span.SetAttributes(attribute.String("godwit.transfer.status", state.Phase.Status()), attribute.Int64("godwit.transfer.bytes", done))
+	if state.Err != nil {
+		span.SetAttributes(errorType(state.Err))
+	}
+	if state.Phase == transfer.PhaseFailed && state.Err != nil {
+		span.SetStatus(codes.Error, state.Err.Message)
+	}
+	span.End(trace.WithTimestamp(at))
+}
+
+func errorType(err *errcode.Error) attribute.KeyValue {
+	return attribute.String("error.type", string(err.Code))
+}
+
+// server is the server without anything secret.
+func server(state *transfer.State) []attribute.KeyValue {
+	address := places.Host(state.SourceURL())
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return []attribute.KeyValue{attribute.String("server.address", address)}
+	}
+	number, _ := strconv.Atoi(port) // of a URL that was checked
+	return []attribute.KeyValue{attribute.String("server.address", host), attribute.Int("server.port", number)}
+}

@@ -1,0 +1,184 @@
+package tracing
+
+import (
+	"testing"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/codes"
+	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/sdk/trace/tracetest"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// world is the record of a transfer, and what is exported of it.
+type world struct {
+	rec   *record.Transfer
+	state transfer.State
+	spans Spans
+	out   *tracetest.InMemoryExporter
+}
+
+func newWorld(t *testing.T, caller string) *world {
+	out := tracetest.NewInMemoryExporter()
+	provider := sdk.NewTracerProvider(sdk.WithSyncer(out), sdk.WithIDGenerator(IDs{}))
+	t.Cleanup(func() { _ = provider.Shutdown(t.Context()) })
+	w := &world{rec: record.NewTransfer("a"), out: out, spans: Spans{Tracer: provider.Tracer("test"), Node: "n1"}}
+	w.rec.Envelope.Owner = &recordpb.Owner{Node: "n1"}
+	w.state = transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{
+		ID: "a", Direction: request.Download, Source: "https://user:SECRET@origin.example:8443/f?SECRET", Traceparent: caller,
+	}}
+	return w
+}
+
+// become changes the phase and has that recorded.
+func (w *world) become(phase transfer.Phase, err *errcode.Error) {
+	before := w.state
+	w.state.Phase, w.state.Err = phase, err
+	w.spans.Follow(w.rec, &before, &w.state)
+	w.spans.Recorded()
+}
+
+// attributes of a span, without those of the transfer that never change.
+func attributes(s *tracetest.SpanStub) map[attribute.Key]string {
+	out := make(map[attribute.Key]string)
+	for _, a := range s.Attributes {
+		out[a.Key] = a.Value.String()
+	}
+	return out
+}
+
+func TestSpanOfATransferThatFails(t *testing.T) {
+	w := newWorld(t, "")
+	gone := &errcode.Error{Code: errcode.Connect, Message: "no answer"}
+	w.become(transfer.PhaseRunning, nil)
+	w.state.History = []transfer.Attempt{{Time: time.Now(), Err: gone}}
+	w.become(transfer.PhaseQueued, gone)
+	w.become(transfer.PhaseRunning, nil)
+	w.become(transfer.PhaseFailed, gone)
+	spans := w.out.GetSpans()
+	if len(spans) != 1 {
+		t.Fatalf("%d spans", len(spans))
+	}
+	s := &spans[0]
+	if s.Status.Code != codes.Error || s.Status.Description != "no answer" || len(s.Events) != 1 || s.Parent.IsValid() {
+		t.Errorf("%+v", s)
+	}
+	want := map[attribute.Key]string{
+		"godwit.transfer.id": "a", "godwit.node": "n1", "godwit.transfer.status": "FAILED", "godwit.transfer.bytes": "0",
+		"error.type": string(errcode.Connect), "server.address": "origin.example", "server.port": "8443",
+	}
+	got := attributes(s)
+	for key, value := range want {
+		if got[key] != value {
+			t.Errorf("%s is %q, not %q", key, got[key], value)
+		}
+	}
+	if len(got) != len(want) {
+		t.Errorf("%v", got)
+	}
+}
+
+// TestSpansAreLinked: over a pause, over a release, and over the death of an owner.
+func TestSpansAreLinked(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(w *world)
+		status codes.Code
+	}{
+		"pause": {func(w *world) {
+			w.become(transfer.PhasePaused, nil)
+			w.become(transfer.PhaseQueued, nil)
+		}, codes.Unset},
+		"release": {func(w *world) {
+			w.become(transfer.PhaseQueued, nil)
+			w.spans.Released(w.rec, &w.state)
+			w.rec.Envelope.Owner.Released = true
+			w.spans.Node = "n2"
+			w.spans.TakeOver(w.rec, &w.state, false)
+		}, codes.Unset},
+		"death": {func(w *world) {
+			w.spans.Node = "n2"
+			w.spans.TakeOver(w.rec, &w.state, false)
+			w.become(transfer.PhaseQueued, nil)
+		}, codes.Error},
+		"death, then held": {func(w *world) {
+			w.spans.TakeOver(w.rec, &w.state, true)
+			w.become(transfer.PhasePaused, nil)
+		}, codes.Error},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "")
+			w.become(transfer.PhaseRunning, nil)
+			tc.change(w)
+			w.become(transfer.PhaseRunning, nil)
+			w.become(transfer.PhaseCompleted, nil)
+			spans := w.out.GetSpans()
+			if len(spans) != 2 {
+				t.Fatalf("%d spans", len(spans))
+			}
+			first, second := spans[0], spans[1]
+			if first.SpanContext.TraceID() != second.SpanContext.TraceID() || first.Status.Code != tc.status || second.Status.Code != codes.Unset {
+				t.Errorf("%+v\n%+v", first, second)
+			}
+			if len(second.Links) != 1 || second.Links[0].SpanContext.SpanID() != first.SpanContext.SpanID() {
+				t.Errorf("links: %v", second.Links)
+			}
+		})
+	}
+}
+
+func TestTraceOfTheCaller(t *testing.T) {
+	const caller = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-"
+	for flags, want := range map[string]int{"01": 1, "00": 0} {
+		w := newWorld(t, caller+flags)
+		w.become(transfer.PhaseRunning, nil)
+		w.become(transfer.PhaseCompleted, nil)
+		spans := w.out.GetSpans()
+		if len(spans) != want {
+			t.Errorf("flags %s: %d spans", flags, len(spans))
+		}
+		for _, s := range spans {
+			if s.Parent.SpanID().String() != "b7ad6b7169203331" || s.SpanContext.TraceID() != s.Parent.TraceID() {
+				t.Errorf("%+v", s)
+			}
+		}
+	}
+}
+
+func TestNothingWithoutTracer(t *testing.T) {
+	w := newWorld(t, "")
+	w.spans.Tracer = nil
+	w.become(transfer.PhaseRunning, nil)
+	w.spans.TakeOver(w.rec, &w.state, false)
+	w.spans.Released(w.rec, &w.state)
+	if w.rec.Body.Span != nil {
+		t.Errorf("%v", w.rec.Body.Span)
+	}
+}
+
+func TestTraceparent(t *testing.T) {
+	const valid = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+	for in, want := range map[string]string{
+		valid: valid, "": "", "x\r\ny": "", "00-00000000000000000000000000000000-b7ad6b7169203331-01": "", valid + "-more": "",
+	} {
+		if got := Normalize(in); got != want {
+			t.Errorf("%q becomes %q", in, got)
+		}
+	}
+	own := []remote.Header{{Name: "Traceparent", Value: "own"}}
+	if got := Carry(own, valid); len(got) != 1 {
+		t.Errorf("%v", got)
+	}
+	if got := Carry(nil, valid); len(got) != 1 || got[0].Value != valid {
+		t.Errorf("%v", got)
+	}
+	if got := Carry(nil, ""); got != nil {
+		t.Errorf("%v", got)
+	}
+}

@@ -1,0 +1,134 @@
+package watch
+
+import (
+	"context"
+	"slices"
+	"sync"
+)
+
+// feed delivers the latest value of each key to any number of readers. A slow reader gets fewer
+// values, but never old ones, and does not block the publisher or other readers. The zero value is
+// ready.
+type feed[T any] struct {
+	mu sync.Mutex
+	// readers has the readers of each key.
+	readers map[string][]*reader[T]
+}
+
+// allKeys is the key under which the readers of all keys are found. No transfer has this id.
+const allKeys = ""
+
+// publish sets the latest value of key. It does not block.
+func (f *feed[T]) publish(key string, v T) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, r := range f.readers[key] {
+		r.offer(key, v)
+	}
+	for _, r := range f.readers[allKeys] {
+		r.offer(key, v)
+	}
+}
+
+// subscribe returns a reader for the given keys, or for all keys if there are none. It gets values
+// that are published from now on, and must be closed.
+func (f *feed[T]) subscribe(keys ...string) *reader[T] {
+	if len(keys) == 0 {
+		keys = []string{allKeys}
+	}
+	r := &reader[T]{feed: f, keys: slices.Clone(keys), latest: map[string]T{}, ready: make(chan struct{}, 1)}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.readers == nil {
+		f.readers = map[string][]*reader[T]{}
+	}
+	for _, key := range keys {
+		f.readers[key] = append(f.readers[key], r)
+	}
+	return r
+}
+
+// Len returns the number of keys that have readers.
+func (f *feed[T]) Len() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.readers)
+}
+
+// reader receives the values of a subscription. It is not safe for concurrent use.
+type reader[T any] struct {
+	feed *feed[T]
+	keys []string
+
+	mu     sync.Mutex
+	latest map[string]T // guarded by mu
+	order  []string     // keys of latest, oldest first; guarded by mu
+	ready  chan struct{}
+}
+
+func (r *reader[T]) offer(key string, v T) {
+	r.mu.Lock()
+	if _, ok := r.latest[key]; !ok {
+		r.order = append(r.order, key)
+	}
+	r.latest[key] = v
+	r.mu.Unlock()
+	select {
+	case r.ready <- struct{}{}:
+	default:
+	}
+}
+
+// Ready receives when Poll may have a value.
+func (r *reader[T]) Ready() <-chan struct{} { return r.ready }
+
+// Next waits for a new value and returns it, or the error of ctx.
+func (r *reader[T]) Next(ctx context.Context) (T, error) {
+	for {
+		if v, ok := r.poll(); ok {
+			return v, nil
+		}
+		select {
+		case <-r.ready:
+		case <-ctx.Done():
+			var zero T
+			return zero, context.Cause(ctx)
+		}
+	}
+}
+
+// peek returns the next value of a key without removing it; false if there is none.
+func (r *reader[T]) peek(key string) (T, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	v, ok := r.latest[key]
+	return v, ok
+}
+
+// poll returns a new value without waiting; false if there is none.
+func (r *reader[T]) poll() (T, bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.order) == 0 {
+		var zero T
+		return zero, false
+	}
+	key := r.order[0]
+	r.order = r.order[1:]
+	v := r.latest[key]
+	delete(r.latest, key)
+	return v, true
+}
+
+// Close ends the subscription.
+func (r *reader[T]) Close() {
+	r.feed.mu.Lock()
+	defer r.feed.mu.Unlock()
+	readers := r.feed.readers
+	for _, key := range r.keys {
+		readers[key] = slices.DeleteFunc(readers[key], func(other *reader[T]) bool { return other == r })
+		if len(readers[key]) == 0 {
+			delete(readers, key)
+		}
+	}
+}

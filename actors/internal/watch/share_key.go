@@ -1,0 +1,49 @@
+package watch
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"net/http" //nolint:depguard // only for constants: no request is made here
+	"slices"
+
+	"godwit/transfer"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// maxChanges is how often a transfer may have restarted and still share: it must not fail because
+// others have wrong checksums.
+const maxChanges = 1
+
+// keyOf returns the key of a transfer's request: transfers with equal keys get the same response.
+// It is nil for a transfer that does not share, because its response may be private, or its bytes
+// come at another rate or in another order.
+func keyOf(s *transfer.State) []byte {
+	spec := &s.Spec
+	switch {
+	case spec.NoShare, spec.RateLimit > 0, spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
+		return nil
+	case !locator.SchemeOf(spec.Source).OverHTTP():
+		return nil
+	case spec.Method != "" && spec.Method != http.MethodGet, len(spec.Body) > 0, spec.BodySource != "":
+		return nil
+	case !spec.SourceAccount.IsZero(), spec.Network.Certificate != "", slices.ContainsFunc(spec.Headers, isPrivate):
+		return nil
+	}
+	network := spec.Network
+	network.FirstByteTimeout = 0
+	// Transfers that found changed content or a wrong checksum share only among themselves.
+	headers := append([]remote.Header{}, spec.Headers...) // a record has nil in place of none
+	fields := []any{spec.Source, headers, network, s.Changes}
+	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
+		fields = append(fields, spec.Settings.Local)
+	}
+	text, err := json.Marshal(fields)
+	if err != nil {
+		panic(err) // strings can always be encoded
+	}
+	sum := sha256.Sum256(text)
+	return sum[:]
+}
+
+func isPrivate(h remote.Header) bool { return remote.IsCredential(h.Name) }

@@ -1,0 +1,119 @@
+package watch
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// minPollInterval and maxPollInterval limit the time until an unchanged record is read again.
+	minPollInterval = 10 * time.Millisecond
+	maxPollInterval = 500 * time.Millisecond
+	// pollsPerCheckpoint limits the reads of a state store in which progress is recorded seldom.
+	pollsPerCheckpoint = 20
+	// awaitTimeout is the limit for one call of Await, so that a transfer can be stopped.
+	awaitTimeout = time.Second
+	// stuckTimeout is how long a leader may make no progress. If progress is recorded less often,
+	// the limit is stuckCheckpoints times that interval.
+	stuckTimeout     = 10 * time.Second
+	stuckCheckpoints = 3
+)
+
+// Await implements [fetch.Follower].
+func (s *source) Await(ctx context.Context, offset int64) bool {
+	began := time.Now()
+	first := min(max(minPollInterval, s.cfg.Checkpoint/pollsPerCheckpoint), maxPollInterval)
+	for wait := first; ; wait = min(2*wait, maxPollInterval) {
+		leader := s.Leader()
+		if leader == "" || s.Has(offset) {
+			return true // there is no leader, or no need to wait
+		}
+		was := s.view.Load()
+		if !s.readLeader(ctx, leader) {
+			s.dropLeader(leader)
+			return true
+		}
+		now := s.view.Load()
+		switch {
+		case s.Has(offset):
+			return true
+		case was != nil && was.progress() != now.progress(), time.Since(began) >= awaitTimeout, ctx.Err() != nil:
+			return false
+		}
+		sleep(ctx, wait)
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// readLeader reads the leader's record; false if it cannot be used.
+func (s *source) readLeader(ctx context.Context, leader string) bool {
+	was := s.view.Load()
+	state, err := s.cfg.Read(ctx, leader)
+	if err != nil {
+		// The leader may continue while the state store is not available.
+		return err.Code.Class() == errcode.Transient && !s.isStuck(was)
+	}
+	store := s.cfg.Stores.Of(&state.Spec, state.Spec.Destination)
+	if store == nil || !s.isUseful(state, store) {
+		return false
+	}
+	now := newView(state, store)
+	if was.progress() != now.progress() {
+		s.progressAt.Store(time.Now().UnixNano())
+	}
+	s.view.Store(now)
+	return !s.isStuck(now)
+}
+
+// isStuck reports whether a leader has made no progress for long.
+func (s *source) isStuck(v *view) bool {
+	limit := stuckTimeout
+	if v != nil {
+		limit = max(limit, stuckCheckpoints*max(v.store.Limits().Checkpoint, s.cfg.Checkpoint))
+	}
+	return time.Since(time.Unix(0, s.progressAt.Load())) > limit
+}
+
+// isUseful reports whether to copy from a transfer, and to wait for it.
+func (s *source) isUseful(l *transfer.State, store storage.ObjectStore) bool {
+	if l.Err != nil && l.Err.Code == errcode.Mismatch {
+		s.setFailure(errcode.Errorf(errcode.SourceChanged, "another transfer of this URL, whose bytes were copied, has found that its checksum is wrong"))
+		return false
+	}
+	switch l.Phase {
+	case transfer.PhaseQueued:
+		if l.Err != nil {
+			return false // it waits for a retry
+		}
+	case transfer.PhaseCompleted:
+		if l.Skipped || l.Finished.Before(s.since) {
+			return false // it ended before this one was created
+		}
+	case transfer.PhaseRunning, transfer.PhaseVerifying, transfer.PhaseCompleting:
+		if s.grows && store.Limits().Buffered {
+			return false // its bytes can only be read when it is complete, and those of this transfer earlier
+		}
+	default:
+		return false
+	}
+	_, _, answer := s.current()
+	return bytes.Equal(keyOf(l), s.key) && (l.Gen.Plan.PartSize == 0 || hasSameContent(&l.Gen, answer))
+}
+
+// hasSameContent reports whether a leader fetches the content that the origin has described.
+func hasSameContent(g *transfer.Generation, answer *backend.Response) bool {
+	return answer != nil && !g.Mixed && g.Plan.PartSize <= maxPart && g.Plan.Size == answer.Size &&
+		g.Validator.Strong() && g.Validator.Same(answer.Validator)
+}

@@ -1,0 +1,46 @@
+package watch
+
+import (
+	"sort"
+
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/parts"
+)
+
+// view is the leader's record as last read.
+type view struct {
+	*transfer.State
+	store storage.ObjectStore
+	parts []parts.Part
+}
+
+func newView(s *transfer.State, store storage.ObjectStore) *view {
+	return &view{State: s, store: store, parts: s.Gen.Ledger.Parts()}
+}
+
+// part returns the part with the byte at an offset, and whether it can be copied. The last part
+// can only be copied from a completed leader: before, its checksum may turn out to be wrong.
+func (v *view) part(at int64) (parts.Part, bool) {
+	i := sort.Search(len(v.parts), func(i int) bool { return v.parts[i].Offset+v.parts[i].Size > at })
+	if i == len(v.parts) || v.parts[i].Offset > at {
+		return parts.Part{}, false
+	}
+	part := v.parts[i]
+	return part, v.completed() || part.Offset+part.Size < v.Gen.Plan.Size && !v.store.Limits().Buffered
+}
+
+func (v *view) completed() bool { return v.Phase == transfer.PhaseCompleted }
+
+// progress changes whenever the leader makes progress.
+type progress struct {
+	phase transfer.Phase
+	bytes int64
+}
+
+func (v *view) progress() progress {
+	if v == nil {
+		return progress{}
+	}
+	return progress{v.Phase, v.Gen.Ledger.Bytes()}
+}

@@ -1,0 +1,258 @@
+package watch
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/panics"
+	"godwit/transfer"
+)
+
+// In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
+// was lost. Watches of many transfers do so less often: together they read rereadRate a second.
+const (
+	rereadInterval = 5 * time.Second
+	rereadRate     = 200
+)
+
+// A watch of many transfers collects changes for a moment, so that most small files are delivered
+// once, when they are complete.
+const (
+	batchMinimum = 64
+	batchDelay   = 200 * time.Millisecond
+)
+
+// parallelReads is how many transfers a watch reads in parallel.
+const parallelReads = 32
+
+type readResult struct {
+	snap *record.Snapshot
+	err  error
+}
+
+// Watch delivers the current state of transfers and all changes. It is not safe for concurrent
+// use.
+type Watch struct {
+	hub    *Hub
+	reader *reader[*record.Snapshot]
+	// unread are the ids whose current state must be read.
+	unread []string
+	// read has the results for those that were read and are not delivered yet.
+	read []readResult
+	// skipQueued: queued ones among them need not be delivered.
+	skipQueued bool
+	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
+	unfinished map[string]struct{}
+	all        bool
+	// list has transfers that were read and not delivered yet; next reads more, and is nil at the
+	// end.
+	list []*record.Snapshot
+	next func(context.Context) ([]*record.Snapshot, error)
+	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
+	// several nodes may be out of order. If all transfers are watched, terminal ones are removed.
+	seen map[string]record.Moment
+	// reread receives when changes may have been missed.
+	reread chan struct{}
+	timer  *time.Ticker
+	// began is when the watch was created, lastRead when it last began to read its transfers.
+	began, lastRead time.Time
+	// keepsRunning: a watched transfer runs only while it is followed, so its node must be told
+	// regularly.
+	keepsRunning bool
+}
+
+// Watch follows the named transfers, or all transfers if there are none. It must be closed.
+func (h *Hub) Watch(ids []string) *Watch {
+	w := &Watch{
+		hub: h, reader: h.all.subscribe(ids...), unread: ids, all: len(ids) == 0,
+		reread: make(chan struct{}, 1), seen: map[string]record.Moment{}, timer: time.NewTicker(rereadInterval), began: time.Now(), lastRead: time.Now(),
+	}
+	if w.all {
+		w.next = h.cfg.List()
+	} else {
+		w.unfinished = make(map[string]struct{}, len(ids))
+		for _, id := range ids {
+			w.unfinished[id] = struct{}{}
+		}
+	}
+	alone := h.cfg.Ask == nil
+	if w.all || alone {
+		w.timer.Stop()
+	}
+	if !alone { // without other nodes all changes are published here
+		h.add(w)
+	}
+	return w
+}
+
+// SkipQueued lets the watch leave out the first state of transfers that wait for their first slot.
+// It must be called before Next.
+func (w *Watch) SkipQueued() { w.skipQueued = true }
+
+// Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
+// were delivered.
+func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
+	for {
+		snap, again, err := w.wait(ctx)
+		switch {
+		case err != nil:
+			return nil, err
+		case again:
+			w.readAgain()
+		case w.accept(snap):
+			return snap, nil
+		}
+	}
+}
+
+// wait waits for a snapshot, or until transfers must be read again.
+func (w *Watch) wait(ctx context.Context) (snap *record.Snapshot, again bool, err error) {
+	if snap, err := w.nextUnread(ctx); snap != nil || err != nil {
+		return snap, false, err
+	}
+	if w.all {
+		if snap, ok, err := w.nextListed(ctx); ok || err != nil {
+			return snap, false, err
+		}
+	} else if len(w.unfinished) == 0 {
+		return nil, false, io.EOF
+	}
+	for {
+		if snap, ok := w.reader.poll(); ok {
+			return snap, false, nil
+		}
+		select {
+		case <-w.reader.Ready():
+			if len(w.unfinished) >= batchMinimum {
+				_ = retry.Sleep(ctx, batchDelay) // the next select handles the end of ctx
+			}
+		case <-w.reread:
+			return nil, true, nil
+		case <-w.timer.C:
+			if w.rereadDue() {
+				return nil, true, nil
+			}
+		case <-ctx.Done():
+			return nil, false, record.AsError(context.Cause(ctx))
+		}
+	}
+}
+
+// nextUnread returns the current state of the next transfer that must be read, nil if there is none.
+func (w *Watch) nextUnread(ctx context.Context) (*record.Snapshot, error) {
+	for len(w.read)+len(w.unread) > 0 {
+		if len(w.read) == 0 {
+			w.readAhead(ctx)
+			continue
+		}
+		next := w.read[0]
+		if w.read = w.read[1:]; next.snap != nil || next.err != nil {
+			return next.snap, next.err
+		}
+	}
+	return nil, nil
+}
+
+// readAhead reads the next transfers in parallel, because each may need a request to the store.
+func (w *Watch) readAhead(ctx context.Context) {
+	get := w.hub.cfg.Get
+	if w.skipQueued {
+		get = w.hub.cfg.GetUnlessQueued
+	}
+	var ids []string
+	for ; len(w.unread) > 0 && len(ids) < parallelReads; w.unread = w.unread[1:] {
+		if id := w.unread[0]; !w.isPublished(id) {
+			ids = append(ids, id)
+		}
+	}
+	w.read = make([]readResult, len(ids))
+	var reads errgroup.Group
+	for i, id := range ids {
+		reads.Go(panics.Func(ctx, func() error {
+			w.read[i].snap, w.read[i].err = get(ctx, id)
+			return nil
+		}))
+	}
+	panics.Raise(reads.Wait())
+}
+
+// isPublished reports whether the current state of a transfer need not be read, because it is
+// about to be delivered. In a cluster that may be an old one, so only a completion counts there
+// that is later than the start of the watch. A transfer that runs only while it is followed is
+// read, so that its node knows.
+func (w *Watch) isPublished(id string) bool {
+	snap, ok := w.reader.peek(id)
+	if ok && w.hub.cfg.Ask != nil {
+		return snap.State.Phase == transfer.PhaseCompleted && snap.State.Finished.After(w.began)
+	}
+	return ok && !snap.State.Spec.WhileAttached
+}
+
+// rereadDue reports whether the transfers must be read at this tick of the timer.
+func (w *Watch) rereadDue() bool {
+	return w.keepsRunning || len(w.unfinished) < batchMinimum ||
+		time.Since(w.lastRead).Seconds()*rereadRate >= float64(w.hub.all.Len())
+}
+
+// readAgain starts to read all watched transfers again, except terminal ones.
+func (w *Watch) readAgain() {
+	w.lastRead, w.skipQueued = time.Now(), false
+	if w.all {
+		w.list, w.next = nil, w.hub.cfg.List()
+		return
+	}
+	w.unread = slices.Sorted(maps.Keys(w.unfinished))
+}
+
+// nextListed returns the next transfer of the list; false at the end.
+func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) {
+	if len(w.list) == 0 && w.next != nil {
+		page, err := w.next(ctx)
+		if err != nil {
+			return nil, false, err
+		}
+		if w.list = page; len(page) == 0 {
+			w.next = nil
+		}
+	}
+	if len(w.list) == 0 {
+		return nil, false, nil
+	}
+	snap := w.list[0]
+	w.list = w.list[1:]
+	return snap, true, nil
+}
+
+// accept records a snapshot, and reports whether it is not older than the last delivered one.
+func (w *Watch) accept(snap *record.Snapshot) bool {
+	id, now := snap.State.Spec.ID, snap.Moment()
+	if last, ok := w.seen[id]; ok && now.Before(last) {
+		return false
+	}
+	w.seen[id] = now
+	if snap.State.Spec.WhileAttached && !w.keepsRunning && !w.all {
+		w.keepsRunning = true
+		w.timer.Reset(rereadInterval)
+	}
+	if snap.State.Phase.Terminal() {
+		delete(w.unfinished, id)
+		if w.all {
+			delete(w.seen, id)
+		}
+	}
+	return true
+}
+
+// Close ends the watch.
+func (w *Watch) Close() {
+	w.timer.Stop()
+	w.reader.Close()
+	w.hub.remove(w)
+}
