@@ -28,6 +28,8 @@ const (
 	KindCompletion Kind = "g"
 	KindGroup      Kind = "q"
 	KindTask       Kind = "k"
+	KindSync       Kind = "s"
+	KindBatch      Kind = "b"
 )
 
 // Address identifies a record by kind and id.

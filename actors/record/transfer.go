@@ -44,6 +44,8 @@ func formatOf(body proto.Message) uint32 {
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return formatFileServers
 		}
+	case *recordpb.Sync:
+		return NewestFormat
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {
 			return formatSealedMembers

@@ -99,6 +99,7 @@ const (
 	NodeUnreachable Code = "node.unreachable"
 	LinkNotFound    Code = "link.not_found"
 	WarmNotFound    Code = "warm.not_found"
+	SyncNotFound    Code = "sync.not_found"
 	List            Code = "warm.list"
 
 	RemoteInvalid  Code = "remote.invalid"

@@ -93,6 +93,7 @@ var codeTable = [...]Info{
 	{NodeNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the nodes."},
 	{LinkNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the links: they are in the configuration of the node."},
 	{WarmNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the warm sets."},
+	{SyncNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name, or list the syncs."},
 	{List, Permanent, "UNEXPECTED_CLIENT_ERROR", exitFailed, 502, "Correct the list of the warm set: it is read again soon."},
 	{RemoteInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the settings of the remote."},
 	{RemoteNotFound, Permanent, "NOT_FOUND", exitNotFound, 404, "Check the name with 'godwit remote ls', or create the remote and retry."},

@@ -3722,10 +3722,13 @@ type TaskSpec struct {
 	Tag     string                 `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
 	Expires *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expires,proto3" json:"expires,omitempty"`
 	// How a webhook is called.
-	Headers       []*Header `protobuf:"bytes,11,rep,name=headers,proto3" json:"headers,omitempty"`
-	Format        string    `protobuf:"bytes,12,opt,name=format,proto3" json:"format,omitempty"`
-	Summary       bool      `protobuf:"varint,13,opt,name=summary,proto3" json:"summary,omitempty"`
-	TimeoutMs     int64     `protobuf:"varint,14,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Headers   []*Header `protobuf:"bytes,11,rep,name=headers,proto3" json:"headers,omitempty"`
+	Format    string    `protobuf:"bytes,12,opt,name=format,proto3" json:"format,omitempty"`
+	Summary   bool      `protobuf:"varint,13,opt,name=summary,proto3" json:"summary,omitempty"`
+	TimeoutMs int64     `protobuf:"varint,14,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// The sync whose run the task reports, and the data of its event as JSON.
+	Sync          string `protobuf:"bytes,15,opt,name=sync,proto3" json:"sync,omitempty"`
+	Data          []byte `protobuf:"bytes,16,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3856,6 +3859,20 @@ func (x *TaskSpec) GetTimeoutMs() int64 {
 		return x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *TaskSpec) GetSync() string {
+	if x != nil {
+		return x.Sync
+	}
+	return ""
+}
+
+func (x *TaskSpec) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
 }
 
 // Task is the record of a background task.
@@ -5333,7 +5350,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\fmember_pages\x18\x1c \x03(\tR\vmemberPages\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x03\n" +
 	"\bTaskSpec\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -5350,7 +5367,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06format\x18\f \x01(\tR\x06format\x12\x18\n" +
 	"\asummary\x18\r \x01(\bR\asummary\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x0e \x01(\x03R\ttimeoutMs\"\x88\x05\n" +
+	"timeout_ms\x18\x0e \x01(\x03R\ttimeoutMs\x12\x12\n" +
+	"\x04sync\x18\x0f \x01(\tR\x04sync\x12\x12\n" +
+	"\x04data\x18\x10 \x01(\fR\x04data\"\x88\x05\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x12\n" +

@@ -1,0 +1,179 @@
+package record
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/request"
+	"godwit/transfer/tree"
+)
+
+// SealSync encrypts the settings of a sync, bound to the key of the record that holds them.
+func SealSync(s *tree.Spec, key string, sealer Sealer) ([]byte, error) {
+	plain, err := proto.Marshal(encodeSyncSpec(s))
+	if err != nil {
+		return nil, fmt.Errorf("encode the settings of %s: %w", key, err)
+	}
+	return sealer.Seal(key, plain)
+}
+
+// OpenSync is the inverse of SealSync. The ID of the template is [SyncWorkID].
+func OpenSync(sealed []byte, key string, sealer Sealer) (*tree.Spec, error) {
+	plain, err := sealer.Open(key, sealed)
+	if err != nil {
+		return nil, fmt.Errorf("open the settings of %s: do all nodes have the same secrets key? %w", key, err)
+	}
+	b := &recordpb.SyncSpec{}
+	if proto.Unmarshal(plain, b) != nil {
+		return nil, fmt.Errorf("the settings of %s are not readable", key)
+	}
+	return decodeSyncSpec(b), nil
+}
+
+// SyncWorkID returns the id under which commands are assigned to a sync. No transfer has this id.
+func SyncWorkID(name string) string { return syncPrefix + name }
+
+const syncPrefix = "sync:"
+
+// SameSync reports whether two syncs have the same settings, whichever commands have created them.
+func SameSync(a, b *tree.Spec) bool {
+	x, y := *a, *b
+	x.Template.Settings = y.Template.Settings
+	return proto.Equal(encodeSyncSpec(&x), encodeSyncSpec(&y))
+}
+
+func encodeSyncSpec(s *tree.Spec) *recordpb.SyncSpec {
+	f := &s.Filter
+	b := &recordpb.SyncSpec{
+		Name: s.Name, Template: encodeSpec(nil, &s.Template), TemplateSecret: secretOfSpec(&s.Template),
+		Include: f.Include, Exclude: f.Exclude, Files: f.Files,
+		MinSize: f.MinSize, MaxSize: f.MaxSize, MinAgeNs: int64(f.MinAge), MaxAgeNs: int64(f.MaxAge),
+		Compare: string(s.Compare), IfExists: string(s.IfExists), Delete: string(s.Delete),
+		MaxDeleteFiles: s.MaxDelete.Files, MaxDeletePercent: s.MaxDelete.Percent, MaxDeleteOff: s.MaxDelete.Off,
+		BackupDir: s.BackupDir, Links: string(s.Links), Perms: s.Perms, DryRun: s.DryRun, Checksums: map[string]string{},
+		EveryNs: int64(s.Every), Cron: s.Cron, Notifications: encodeNotifications(s.Notifications), CompletionGroup: s.CompletionGroup,
+	}
+	for path, sum := range s.Checksums {
+		b.Checksums[path] = sum.String()
+	}
+	if s.Task != nil {
+		b.Task = encodeTaskSpec(s.Task)
+	}
+	return b
+}
+
+func decodeSyncSpec(b *recordpb.SyncSpec) *tree.Spec {
+	s := &tree.Spec{
+		Name: b.GetName(), Template: decodeSpec(b.GetTemplate(), b.GetTemplateSecret()),
+		Filter: tree.Filter{
+			Include: b.GetInclude(), Exclude: b.GetExclude(), Files: b.GetFiles(),
+			MinSize: b.GetMinSize(), MaxSize: b.GetMaxSize(), MinAge: time.Duration(b.GetMinAgeNs()), MaxAge: time.Duration(b.GetMaxAgeNs()),
+		},
+		Compare: tree.Comparison(b.GetCompare()), IfExists: request.IfExists(b.GetIfExists()), Delete: tree.DeleteMode(b.GetDelete()),
+		MaxDelete: tree.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
+		BackupDir: b.GetBackupDir(), Links: tree.LinkMode(b.GetLinks()), Perms: b.GetPerms(), DryRun: b.GetDryRun(),
+		Every: time.Duration(b.GetEveryNs()), Cron: b.GetCron(),
+		Notifications: decodeNotifications(b.GetNotifications()), CompletionGroup: b.GetCompletionGroup(),
+	}
+	s.Template.ID = SyncWorkID(s.Name)
+	if len(b.GetChecksums()) > 0 {
+		s.Checksums = make(map[string]content.Checksum, len(b.GetChecksums()))
+	}
+	for path, sum := range b.GetChecksums() {
+		s.Checksums[path] = decodeChecksum(sum)
+	}
+	if b.GetTask() != nil {
+		s.Task = decodeTaskSpec(b.GetTask())
+	}
+	return s
+}
+
+// EncodeSync writes a state, except for its settings, to a record body.
+func EncodeSync(b *recordpb.Sync, s *tree.State) {
+	b.Id, b.Created, b.Updated, b.Paused = s.Spec.Name, Timestamp(s.Created), Timestamp(s.Updated), s.Paused
+	b.Index, b.LastSuccess, b.NextRun = s.Index, Timestamp(s.LastSuccess), Timestamp(s.NextRun)
+	b.Queued, b.Dropped = s.Queued, s.Dropped
+	b.Runs = make([]*recordpb.SyncRun, len(s.Runs))
+	for i := range s.Runs {
+		b.Runs[i] = encodeRun(&s.Runs[i])
+	}
+}
+
+// DecodeSync returns the state in a record body, with its settings.
+func DecodeSync(b *recordpb.Sync, sealer Sealer) (*tree.State, error) {
+	spec, err := OpenSync(b.GetSealed(), Address{KindSync, b.GetId()}.Key(), sealer)
+	if err != nil {
+		return nil, err
+	}
+	s := &tree.State{
+		Spec: *spec, Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()), Paused: b.GetPaused(),
+		Index: b.GetIndex(), LastSuccess: FromTimestamp(b.GetLastSuccess()), NextRun: FromTimestamp(b.GetNextRun()),
+		Queued: b.GetQueued(), Dropped: b.GetDropped(), Node: b.GetNode(),
+	}
+	for _, r := range b.GetRuns() {
+		s.Runs = append(s.Runs, decodeRun(r))
+	}
+	return s, nil
+}
+
+func encodeRun(r *tree.Run) *recordpb.SyncRun {
+	at := &r.Cursor
+	b := &recordpb.SyncRun{
+		Number: r.Number, DryRun: r.DryRun, Status: string(r.Status), Step: string(r.Step),
+		Started: Timestamp(r.Started), Finished: Timestamp(r.Finished),
+		Cursor:  &recordpb.SyncCursor{After: []byte(at.After), SourceFiles: at.Listed.Source, DestinationFiles: at.Listed.Destination, Paths: at.Paths},
+		Planned: r.Planned, Counts: EncodeCounts(&r.Counts), InFlight: r.InFlight, GapCount: r.GapCount,
+		Reason: r.Reason, Error: EncodeError(r.Err), Table: r.Table, Task: r.TaskID,
+	}
+	for _, file := range at.Files {
+		b.Cursor.Files = append(b.Cursor.Files, []byte(file))
+	}
+	for _, g := range r.Gaps {
+		b.Gaps = append(b.Gaps, &recordpb.SyncGap{Folder: []byte(g.Folder), AtDestination: g.AtDestination, Error: EncodeError(g.Err)})
+	}
+	return b
+}
+
+func decodeRun(b *recordpb.SyncRun) tree.Run {
+	at := b.GetCursor()
+	r := tree.Run{
+		Number: b.GetNumber(), DryRun: b.GetDryRun(), Status: tree.Status(b.GetStatus()), Step: tree.Step(b.GetStep()),
+		Started: FromTimestamp(b.GetStarted()), Finished: FromTimestamp(b.GetFinished()),
+		Cursor: tree.Cursor{
+			After: string(at.GetAfter()), Listed: tree.Listed{Source: at.GetSourceFiles(), Destination: at.GetDestinationFiles()}, Paths: at.GetPaths(),
+		},
+		Planned: b.GetPlanned(), Counts: DecodeCounts(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(),
+		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: b.GetTable(), TaskID: b.GetTask(),
+	}
+	for _, file := range at.GetFiles() {
+		r.Cursor.Files = append(r.Cursor.Files, string(file))
+	}
+	for _, g := range b.GetGaps() {
+		r.Gaps = append(r.Gaps, tree.Gap{Folder: string(g.GetFolder()), AtDestination: g.GetAtDestination(), Err: DecodeError(g.GetError())})
+	}
+	return r
+}
+
+// EncodeCounts encodes the counts of a run or a batch.
+func EncodeCounts(c *tree.Counts) *recordpb.SyncCounts {
+	amount := func(a tree.Amount) *recordpb.SyncAmount { return &recordpb.SyncAmount{Files: a.Files, Bytes: a.Bytes} }
+	b := &recordpb.SyncCounts{Pending: amount(c.Pending), Deletable: amount(c.Deletable)}
+	for _, a := range c.Done {
+		b.Done = append(b.Done, amount(a))
+	}
+	return b
+}
+
+// DecodeCounts is the inverse of EncodeCounts.
+func DecodeCounts(b *recordpb.SyncCounts) tree.Counts {
+	amount := func(a *recordpb.SyncAmount) tree.Amount { return tree.Amount{Files: a.GetFiles(), Bytes: a.GetBytes()} }
+	c := tree.Counts{Pending: amount(b.GetPending()), Deletable: amount(b.GetDeletable())}
+	for i, a := range b.GetDone()[:min(len(b.GetDone()), len(c.Done))] {
+		c.Done[i] = amount(a)
+	}
+	return c
+}

@@ -1,0 +1,121 @@
+package tree
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Status is the status of a run.
+type Status string
+
+// The statuses. A run has ended unless it is running or paused.
+const (
+	StatusRunning Status = "RUNNING"
+	// StatusPaused: the run waits for a user to resume it.
+	StatusPaused Status = "PAUSED"
+	// StatusSucceeded: the destination has everything that was selected. Of a dry run: the plan is
+	// complete and has no failed entry.
+	StatusSucceeded Status = "SUCCEEDED"
+	// StatusHeld: everything was copied, and the deletions wait for approval.
+	StatusHeld Status = "HELD"
+	// StatusIncomplete: some files have failed, or some folders could not be listed.
+	StatusIncomplete Status = "INCOMPLETE"
+	// StatusFailed: the run has stopped as a whole, with Run.Err.
+	StatusFailed   Status = "FAILED"
+	StatusCanceled Status = "CANCELED"
+)
+
+// Ended reports whether the run has ended.
+func (s Status) Ended() bool { return s != StatusRunning && s != StatusPaused }
+
+// Step is the part of a run that is being carried out.
+type Step string
+
+// The steps, in order.
+const (
+	// StepCopy plans and copies at the same time.
+	StepCopy Step = "COPY"
+	// StepRetry tries the failed entries again.
+	StepRetry  Step = "RETRY"
+	StepDelete Step = "DELETE"
+)
+
+// Limits of a State.
+const (
+	// MaxGaps is the number of gaps that a run keeps.
+	MaxGaps = 20
+	// MaxRuns is the number of runs that a sync keeps.
+	MaxRuns = 10
+)
+
+// Run is the state of one run.
+type Run struct {
+	// Number counts the runs of a sync, from 1.
+	Number int64
+	// DryRun: the run only plans. Its counts and its report show what a run would do.
+	DryRun bool
+	Status Status
+	Step   Step
+	// Finished is zero until the run has ended.
+	Started, Finished time.Time
+
+	// Cursor is the position of the plan. Planned: the plan has ended, so the totals are known.
+	Cursor  Cursor
+	Planned bool
+	// Counts has all planned entries. InFlight is the number of bytes that were copied of entries
+	// that are still pending.
+	Counts   Counts
+	InFlight int64
+	// Gaps are the first folders that could not be listed; GapCount counts all of them.
+	Gaps     []Gap
+	GapCount int64
+
+	// Reason says why the run waits or is paused, or why its deletions were held or refused.
+	Reason string
+	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
+	Err *errcode.Error
+	// Table is the root of the table of the run's pages; "" if there are none.
+	Table string
+	// TaskID is the task that reports the end of the run; "" for none.
+	TaskID string
+}
+
+// State is the state of a sync.
+type State struct {
+	// Spec has secrets.
+	Spec             Spec
+	Created, Updated time.Time
+	// Paused: no run starts or proceeds until the sync is resumed.
+	Paused bool
+	// Runs are the last runs, newest first. Only the first may not have ended.
+	Runs []Run
+	// Index is the root of the table of the index; "" before the first run has ended.
+	Index string
+	// LastSuccess is the end of the last run that has succeeded and was no dry run.
+	LastSuccess time.Time
+	// NextRun is when the schedule starts the next run; zero without a schedule.
+	NextRun time.Time
+	// Queued: a run starts as soon as it can. Dropped counts the scheduled runs that were omitted
+	// because one was queued already.
+	Queued  bool
+	Dropped int64
+	// Node is the node that has the sync.
+	Node string
+}
+
+// Last returns the newest run, nil if there is none.
+func (s *State) Last() *Run {
+	if len(s.Runs) == 0 {
+		return nil
+	}
+	return &s.Runs[0]
+}
+
+// Active returns the run that has not ended, nil if there is none.
+func (s *State) Active() *Run {
+	if r := s.Last(); r != nil && !r.Status.Ended() {
+		return r
+	}
+	return nil
+}
