@@ -1,0 +1,163 @@
+package pages
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+const (
+	// format is the version of the encoding.
+	format = 1
+	// maxErrorText bounds the subject and the message of an error in bytes, so that a page on which
+	// every entry has failed can be stored.
+	maxErrorText = 512
+)
+
+// encode returns the same bytes for the same page.
+func encode(page *recordpb.Page) ([]byte, error) {
+	page.Format = format
+	return proto.MarshalOptions{Deterministic: true}.Marshal(page)
+}
+
+func decode(body []byte) (*recordpb.Page, error) {
+	page := &recordpb.Page{}
+	if err := proto.Unmarshal(body, page); err != nil {
+		return nil, err
+	}
+	if page.GetFormat() != format {
+		return nil, fmt.Errorf("the page has format %d, and this version reads format %d", page.GetFormat(), format)
+	}
+	return page, nil
+}
+
+func entriesProto(entries []tree.Entry) *recordpb.Page {
+	page := &recordpb.Page{Entries: make([]*recordpb.PageEntry, len(entries))}
+	previous := ""
+	for i := range entries {
+		e := &entries[i]
+		shared := 0
+		for shared < min(len(previous), len(e.Path)) && previous[shared] == e.Path[shared] {
+			shared++
+		}
+		p := &recordpb.PageEntry{
+			Shared: uint32(shared), Suffix: []byte(e.Path[shared:]), Action: uint32(e.Action), Outcome: uint32(e.Outcome), Run: e.Run,
+			Source: versionProto(e.Source), Destination: versionProto(e.Destination), Error: errorProto(e.Err),
+		}
+		if s := e.Synced; s != nil {
+			p.SyncedSource, p.SyncedDestination, p.Recent = versionProto(&s.Source), versionProto(&s.Destination), s.Recent
+			if s.HasCRC64 {
+				p.Crc64 = &s.CRC64
+			}
+		}
+		page.Entries[i], previous = p, e.Path
+	}
+	return page
+}
+
+func entriesOf(page *recordpb.Page) ([]tree.Entry, error) {
+	entries := make([]tree.Entry, len(page.GetEntries()))
+	previous := ""
+	for i, p := range page.GetEntries() {
+		if int64(p.GetShared()) > int64(len(previous)) || p.GetAction() > uint32(tree.Delete) || p.GetOutcome() > uint32(tree.Failed) ||
+			(p.GetSyncedSource() == nil) != (p.GetSyncedDestination() == nil) {
+			return nil, fmt.Errorf("entry %d is malformed", i)
+		}
+		e := &entries[i]
+		*e = tree.Entry{
+			Path: previous[:p.GetShared()] + string(p.GetSuffix()), Action: tree.Action(p.GetAction()), Outcome: tree.Outcome(p.GetOutcome()), Run: p.GetRun(),
+			Source: optionalVersionOf(p.GetSource()), Destination: optionalVersionOf(p.GetDestination()), Err: errorOf(p.GetError()),
+		}
+		if p.GetSyncedSource() != nil {
+			e.Synced = &tree.Synced{
+				Source: versionOf(p.GetSyncedSource()), Destination: versionOf(p.GetSyncedDestination()),
+				CRC64: p.GetCrc64(), HasCRC64: p.Crc64 != nil, Recent: p.GetRecent(),
+			}
+		}
+		previous = e.Path
+	}
+	return entries, checkOrder(entries)
+}
+
+func checkOrder(entries []tree.Entry) error {
+	for i := 1; i < len(entries); i++ {
+		if entries[i].Path <= entries[i-1].Path {
+			return errors.New("the entries are not sorted by path")
+		}
+	}
+	return nil
+}
+
+func versionProto(v *tree.Version) *recordpb.FileVersion {
+	if v == nil {
+		return nil
+	}
+	p := &recordpb.FileVersion{Kind: uint32(v.Kind), Size: v.Size, PrecisionNanos: int64(v.Precision), Etag: []byte(v.ETag)}
+	p.ModifiedSeconds, p.ModifiedNanos = timeProto(v.ModTime)
+	p.ChangedSeconds, p.ChangedNanos = timeProto(v.Changed)
+	return p
+}
+
+func versionOf(p *recordpb.FileVersion) tree.Version {
+	return tree.Version{
+		Kind: tree.Kind(min(p.GetKind(), uint32(tree.Special))), Size: p.GetSize(), Precision: time.Duration(p.GetPrecisionNanos()), ETag: string(p.GetEtag()),
+		ModTime: timeOf(p.ModifiedSeconds, p.GetModifiedNanos()), Changed: timeOf(p.ChangedSeconds, p.GetChangedNanos()),
+	}
+}
+
+func optionalVersionOf(p *recordpb.FileVersion) *tree.Version {
+	if p == nil {
+		return nil
+	}
+	v := versionOf(p)
+	return &v
+}
+
+func timeProto(t time.Time) (seconds *int64, nanos uint32) {
+	if t.IsZero() {
+		return nil, 0
+	}
+	return proto.Int64(t.Unix()), uint32(t.Nanosecond())
+}
+
+func timeOf(seconds *int64, nanos uint32) time.Time {
+	if seconds == nil {
+		return time.Time{}
+	}
+	return time.Unix(*seconds, int64(nanos)).UTC()
+}
+
+func errorProto(e *errcode.Error) *recordpb.PageError {
+	if e == nil {
+		return nil
+	}
+	return &recordpb.PageError{
+		Code: []byte(e.Code), Op: []byte(e.Op), Subject: shorten(e.Subject), Field: []byte(e.Field), Message: shorten(e.Message),
+		Status: int32(e.Status), RetryAfterNanos: int64(e.RetryAfter),
+	}
+}
+
+func errorOf(p *recordpb.PageError) *errcode.Error {
+	if p == nil {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.Code(p.GetCode()), Op: string(p.GetOp()), Subject: string(p.GetSubject()), Field: string(p.GetField()), Message: string(p.GetMessage()),
+		Status: int(p.GetStatus()), RetryAfter: time.Duration(p.GetRetryAfterNanos()),
+	}
+}
+
+func shorten(text string) []byte {
+	const ellipsis = "..."
+	if len(text) > maxErrorText {
+		text = strings.ToValidUTF8(text[:maxErrorText-len(ellipsis)], "") + ellipsis
+	}
+	return []byte(text)
+}

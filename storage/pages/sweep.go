@@ -1,0 +1,88 @@
+package pages
+
+import (
+	"context"
+	"iter"
+	"math"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/panics"
+	"godwit/storage"
+	"godwit/transfer/tree"
+)
+
+const (
+	// listLimit is the number of keys in one request for a listing.
+	listLimit = 1000
+	// parallelDeletes is the number of pages that are removed at once.
+	parallelDeletes = 8
+)
+
+// Sweep removes the pages that the runs up to through have written and that no table in keep names.
+// Those runs must have ended for good, and keep must include the index. Later runs may be active.
+func (s *Store) Sweep(ctx context.Context, through int64, keep ...tree.Table) error {
+	named := make(map[string]bool)
+	for _, table := range keep {
+		var failure error
+		s.walk(ctx, table, Query{}, func(ref tree.PageRef, err error) bool {
+			named[ref.Name] = true
+			if err != nil && !IsLost(err) { // nobody can find the pages below a lost page
+				failure = err
+			}
+			return failure == nil
+		})
+		if failure != nil {
+			return failure
+		}
+	}
+	group, ctx := errgroup.WithContext(storage.WithPriority(ctx, storage.PriorityBackground))
+	group.SetLimit(parallelDeletes)
+	for object, err := range list(ctx, s.objects, s.prefix) {
+		if name := strings.TrimPrefix(object.Key, s.prefix); err != nil || !named[name] && runOf(name) <= through {
+			group.Go(panics.Func(ctx, func() error {
+				if err != nil {
+					return err
+				}
+				return s.objects.Delete(ctx, object.Key, object.Version)
+			}))
+		}
+	}
+	return group.Wait()
+}
+
+// Remove removes all pages of the sync.
+func (s *Store) Remove(ctx context.Context) error { return s.Sweep(ctx, math.MaxInt64) }
+
+// runOf returns the run that wrote a page.
+func runOf(name string) int64 {
+	number, _, _ := strings.Cut(name, "-")
+	run, err := strconv.ParseInt(number, 10, 64)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return run
+}
+
+// list yields the objects below a prefix, in order. An error ends the sequence.
+func list(ctx context.Context, objects Objects, prefix string) iter.Seq2[storage.Listed, error] {
+	return func(yield func(storage.Listed, error) bool) {
+		for after := ""; ; {
+			listed, err := objects.ListVersions(ctx, prefix, after, listLimit)
+			if err != nil {
+				yield(storage.Listed{}, err)
+				return
+			}
+			for _, object := range listed {
+				if after = object.Key; !yield(object, nil) {
+					return
+				}
+			}
+			if len(listed) < listLimit {
+				return
+			}
+		}
+	}
+}
