@@ -44,7 +44,7 @@ func formatOf(body proto.Message) uint32 {
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return formatFileServers
 		}
-	case *recordpb.Sync:
+	case *recordpb.Sync, *recordpb.Batch:
 		return NewestFormat
 	case *recordpb.CompletionGroup:
 		if b.GetSealedMembers() && (b.GetPhase() == string(completion.PhaseOpen) || len(b.GetMemberPages()) > 0) {

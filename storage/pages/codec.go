@@ -38,7 +38,8 @@ func decode(body []byte) (*recordpb.Page, error) {
 	return page, nil
 }
 
-func entriesProto(entries []tree.Entry) *recordpb.Page {
+// EntriesProto returns the stored form of entries, which must be sorted by path.
+func EntriesProto(entries []tree.Entry) *recordpb.Page {
 	page := &recordpb.Page{Entries: make([]*recordpb.PageEntry, len(entries))}
 	previous := ""
 	for i := range entries {
@@ -62,7 +63,8 @@ func entriesProto(entries []tree.Entry) *recordpb.Page {
 	return page
 }
 
-func entriesOf(page *recordpb.Page) ([]tree.Entry, error) {
+// EntriesOf is the inverse of [EntriesProto].
+func EntriesOf(page *recordpb.Page) ([]tree.Entry, error) {
 	entries := make([]tree.Entry, len(page.GetEntries()))
 	previous := ""
 	for i, p := range page.GetEntries() {

@@ -73,7 +73,7 @@ func (s *Store) Put(ctx context.Context, run int64, entries []tree.Entry) (tree.
 	if err := checkOrder(entries); err != nil {
 		return tree.PageRef{}, s.fail("write page", "", storage.ErrInvalid, err)
 	}
-	name, err := s.write(ctx, run, entriesProto(entries))
+	name, err := s.write(ctx, run, EntriesProto(entries))
 	if err != nil {
 		return tree.PageRef{}, err
 	}
@@ -93,7 +93,7 @@ func (s *Store) Get(ctx context.Context, ref tree.PageRef) ([]tree.Entry, error)
 	if err != nil {
 		return nil, err
 	}
-	entries, err := entriesOf(page)
+	entries, err := EntriesOf(page)
 	if err == nil && len(entries) == 0 {
 		err = errors.New("the page has no entries")
 	}

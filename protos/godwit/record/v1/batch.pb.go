@@ -34,19 +34,18 @@ type Batch struct {
 	Started *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=started,proto3" json:"started,omitempty"`
 	// The settings of the sync, sealed for the key of this record.
 	Sealed []byte `protobuf:"bytes,4,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// The page with the entries.
-	Plan string `protobuf:"bytes,5,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The prefix of the sync's pages, and the page with the entries.
+	Pages string   `protobuf:"bytes,7,opt,name=pages,proto3" json:"pages,omitempty"`
+	Plan  *PageRef `protobuf:"bytes,5,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The batch carries out the deletions of its page instead of the other actions.
 	Deletes  bool                   `protobuf:"varint,6,opt,name=deletes,proto3" json:"deletes,omitempty"`
 	Created  *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=created,proto3" json:"created,omitempty"`
 	Paused   bool                   `protobuf:"varint,11,opt,name=paused,proto3" json:"paused,omitempty"`
 	Canceled bool                   `protobuf:"varint,12,opt,name=canceled,proto3" json:"canceled,omitempty"`
-	// The entries that were carried out, encoded as a page; empty once the batch has ended.
-	Finished []byte `protobuf:"bytes,13,opt,name=finished,proto3" json:"finished,omitempty"`
-	// The counts of the whole page, as of the last write.
-	Counts *EntryCounts `protobuf:"bytes,14,opt,name=counts,proto3" json:"counts,omitempty"`
+	// The entries that were carried out; absent once the batch has ended.
+	Finished *Page `protobuf:"bytes,13,opt,name=finished,proto3" json:"finished,omitempty"`
 	// The page with the outcomes. The batch has ended if this is set.
-	Result string `protobuf:"bytes,15,opt,name=result,proto3" json:"result,omitempty"`
+	Result *PageRef `protobuf:"bytes,15,opt,name=result,proto3" json:"result,omitempty"`
 	// Why the batch ended with pending entries, unless it was canceled.
 	Error *Error `protobuf:"bytes,16,opt,name=error,proto3" json:"error,omitempty"`
 	// The transfers that the batch may have created for large files.
@@ -113,11 +112,18 @@ func (x *Batch) GetSealed() []byte {
 	return nil
 }
 
-func (x *Batch) GetPlan() string {
+func (x *Batch) GetPages() string {
+	if x != nil {
+		return x.Pages
+	}
+	return ""
+}
+
+func (x *Batch) GetPlan() *PageRef {
 	if x != nil {
 		return x.Plan
 	}
-	return ""
+	return nil
 }
 
 func (x *Batch) GetDeletes() bool {
@@ -148,25 +154,18 @@ func (x *Batch) GetCanceled() bool {
 	return false
 }
 
-func (x *Batch) GetFinished() []byte {
+func (x *Batch) GetFinished() *Page {
 	if x != nil {
 		return x.Finished
 	}
 	return nil
 }
 
-func (x *Batch) GetCounts() *EntryCounts {
-	if x != nil {
-		return x.Counts
-	}
-	return nil
-}
-
-func (x *Batch) GetResult() string {
+func (x *Batch) GetResult() *PageRef {
 	if x != nil {
 		return x.Result
 	}
-	return ""
+	return nil
 }
 
 func (x *Batch) GetError() *Error {
@@ -186,8 +185,8 @@ func (x *Batch) GetTransfers() []string {
 // BatchStatus is the response to all requests to a batch, except to its deletion.
 type BatchStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The counts of the whole page; absent until the batch has read the page.
-	Counts *EntryCounts `protobuf:"bytes,1,opt,name=counts,proto3" json:"counts,omitempty"`
+	// The counts of the whole page.
+	Counts *Counts `protobuf:"bytes,1,opt,name=counts,proto3" json:"counts,omitempty"`
 	// The number of bytes that were copied of pending entries.
 	InFlight int64 `protobuf:"varint,2,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
 	// Why the batch waits; empty while it works.
@@ -195,11 +194,9 @@ type BatchStatus struct {
 	// Another request to create the batch resumes it.
 	Paused bool `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
 	// As in Batch.
-	Result string `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`
+	Result *PageRef `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`
 	// The problem that the batch waits out or, with a result, that has ended it.
-	Error *Error `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
-	// The node that has the batch.
-	Node          string `protobuf:"bytes,7,opt,name=node,proto3" json:"node,omitempty"`
+	Error         *Error `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -234,7 +231,7 @@ func (*BatchStatus) Descriptor() ([]byte, []int) {
 	return file_godwit_record_v1_batch_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *BatchStatus) GetCounts() *EntryCounts {
+func (x *BatchStatus) GetCounts() *Counts {
 	if x != nil {
 		return x.Counts
 	}
@@ -262,11 +259,11 @@ func (x *BatchStatus) GetPaused() bool {
 	return false
 }
 
-func (x *BatchStatus) GetResult() string {
+func (x *BatchStatus) GetResult() *PageRef {
 	if x != nil {
 		return x.Result
 	}
-	return ""
+	return nil
 }
 
 func (x *BatchStatus) GetError() *Error {
@@ -276,163 +273,34 @@ func (x *BatchStatus) GetError() *Error {
 	return nil
 }
 
-func (x *BatchStatus) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-// EntryCounts sums up the entries of a page.
-type EntryCounts struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// By the number of the outcome.
-	Done          []*EntryCounts_Amount `protobuf:"bytes,1,rep,name=done,proto3" json:"done,omitempty"`
-	Pending       *EntryCounts_Amount   `protobuf:"bytes,2,opt,name=pending,proto3" json:"pending,omitempty"`
-	Deletable     *EntryCounts_Amount   `protobuf:"bytes,3,opt,name=deletable,proto3" json:"deletable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EntryCounts) Reset() {
-	*x = EntryCounts{}
-	mi := &file_godwit_record_v1_batch_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EntryCounts) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EntryCounts) ProtoMessage() {}
-
-func (x *EntryCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_batch_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EntryCounts.ProtoReflect.Descriptor instead.
-func (*EntryCounts) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_batch_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *EntryCounts) GetDone() []*EntryCounts_Amount {
-	if x != nil {
-		return x.Done
-	}
-	return nil
-}
-
-func (x *EntryCounts) GetPending() *EntryCounts_Amount {
-	if x != nil {
-		return x.Pending
-	}
-	return nil
-}
-
-func (x *EntryCounts) GetDeletable() *EntryCounts_Amount {
-	if x != nil {
-		return x.Deletable
-	}
-	return nil
-}
-
-type EntryCounts_Amount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
-	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *EntryCounts_Amount) Reset() {
-	*x = EntryCounts_Amount{}
-	mi := &file_godwit_record_v1_batch_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *EntryCounts_Amount) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*EntryCounts_Amount) ProtoMessage() {}
-
-func (x *EntryCounts_Amount) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_batch_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use EntryCounts_Amount.ProtoReflect.Descriptor instead.
-func (*EntryCounts_Amount) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_batch_proto_rawDescGZIP(), []int{2, 0}
-}
-
-func (x *EntryCounts_Amount) GetFiles() int64 {
-	if x != nil {
-		return x.Files
-	}
-	return 0
-}
-
-func (x *EntryCounts_Amount) GetBytes() int64 {
-	if x != nil {
-		return x.Bytes
-	}
-	return 0
-}
-
 var File_godwit_record_v1_batch_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_batch_proto_rawDesc = "" +
 	"\n" +
-	"\x1cgodwit/record/v1/batch.proto\x12\x10godwit.record.v1\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x03\n" +
+	"\x1cgodwit/record/v1/batch.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf8\x03\n" +
 	"\x05Batch\x12\x12\n" +
 	"\x04sync\x18\x01 \x01(\tR\x04sync\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\x03R\x03run\x124\n" +
 	"\astarted\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\astarted\x12\x16\n" +
-	"\x06sealed\x18\x04 \x01(\fR\x06sealed\x12\x12\n" +
-	"\x04plan\x18\x05 \x01(\tR\x04plan\x12\x18\n" +
+	"\x06sealed\x18\x04 \x01(\fR\x06sealed\x12\x14\n" +
+	"\x05pages\x18\a \x01(\tR\x05pages\x12-\n" +
+	"\x04plan\x18\x05 \x01(\v2\x19.godwit.record.v1.PageRefR\x04plan\x12\x18\n" +
 	"\adeletes\x18\x06 \x01(\bR\adeletes\x124\n" +
 	"\acreated\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\acreated\x12\x16\n" +
 	"\x06paused\x18\v \x01(\bR\x06paused\x12\x1a\n" +
-	"\bcanceled\x18\f \x01(\bR\bcanceled\x12\x1a\n" +
-	"\bfinished\x18\r \x01(\fR\bfinished\x125\n" +
-	"\x06counts\x18\x0e \x01(\v2\x1d.godwit.record.v1.EntryCountsR\x06counts\x12\x16\n" +
-	"\x06result\x18\x0f \x01(\tR\x06result\x12-\n" +
+	"\bcanceled\x18\f \x01(\bR\bcanceled\x122\n" +
+	"\bfinished\x18\r \x01(\v2\x16.godwit.record.v1.PageR\bfinished\x121\n" +
+	"\x06result\x18\x0f \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\x12-\n" +
 	"\x05error\x18\x10 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
-	"\ttransfers\x18\x11 \x03(\tR\ttransfers\"\xec\x01\n" +
-	"\vBatchStatus\x125\n" +
-	"\x06counts\x18\x01 \x01(\v2\x1d.godwit.record.v1.EntryCountsR\x06counts\x12\x1b\n" +
+	"\ttransfers\x18\x11 \x03(\tR\ttransfers\"\xee\x01\n" +
+	"\vBatchStatus\x120\n" +
+	"\x06counts\x18\x01 \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06paused\x18\x04 \x01(\bR\x06paused\x12\x16\n" +
-	"\x06result\x18\x05 \x01(\tR\x06result\x12-\n" +
-	"\x05error\x18\x06 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
-	"\x04node\x18\a \x01(\tR\x04node\"\x81\x02\n" +
-	"\vEntryCounts\x128\n" +
-	"\x04done\x18\x01 \x03(\v2$.godwit.record.v1.EntryCounts.AmountR\x04done\x12>\n" +
-	"\apending\x18\x02 \x01(\v2$.godwit.record.v1.EntryCounts.AmountR\apending\x12B\n" +
-	"\tdeletable\x18\x03 \x01(\v2$.godwit.record.v1.EntryCounts.AmountR\tdeletable\x1a4\n" +
-	"\x06Amount\x12\x14\n" +
-	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x03R\x05bytesB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\x06paused\x18\x04 \x01(\bR\x06paused\x121\n" +
+	"\x06result\x18\x05 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\x12-\n" +
+	"\x05error\x18\x06 \x01(\v2\x17.godwit.record.v1.ErrorR\x05errorB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_batch_proto_rawDescOnce sync.Once
@@ -446,25 +314,26 @@ func file_godwit_record_v1_batch_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_batch_proto_rawDescData
 }
 
-var file_godwit_record_v1_batch_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_godwit_record_v1_batch_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_godwit_record_v1_batch_proto_goTypes = []any{
 	(*Batch)(nil),                 // 0: godwit.record.v1.Batch
 	(*BatchStatus)(nil),           // 1: godwit.record.v1.BatchStatus
-	(*EntryCounts)(nil),           // 2: godwit.record.v1.EntryCounts
-	(*EntryCounts_Amount)(nil),    // 3: godwit.record.v1.EntryCounts.Amount
-	(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
+	(*timestamppb.Timestamp)(nil), // 2: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 3: godwit.record.v1.PageRef
+	(*Page)(nil),                  // 4: godwit.record.v1.Page
 	(*Error)(nil),                 // 5: godwit.record.v1.Error
+	(*Counts)(nil),                // 6: godwit.record.v1.Counts
 }
 var file_godwit_record_v1_batch_proto_depIdxs = []int32{
-	4, // 0: godwit.record.v1.Batch.started:type_name -> google.protobuf.Timestamp
-	4, // 1: godwit.record.v1.Batch.created:type_name -> google.protobuf.Timestamp
-	2, // 2: godwit.record.v1.Batch.counts:type_name -> godwit.record.v1.EntryCounts
-	5, // 3: godwit.record.v1.Batch.error:type_name -> godwit.record.v1.Error
-	2, // 4: godwit.record.v1.BatchStatus.counts:type_name -> godwit.record.v1.EntryCounts
-	5, // 5: godwit.record.v1.BatchStatus.error:type_name -> godwit.record.v1.Error
-	3, // 6: godwit.record.v1.EntryCounts.done:type_name -> godwit.record.v1.EntryCounts.Amount
-	3, // 7: godwit.record.v1.EntryCounts.pending:type_name -> godwit.record.v1.EntryCounts.Amount
-	3, // 8: godwit.record.v1.EntryCounts.deletable:type_name -> godwit.record.v1.EntryCounts.Amount
+	2, // 0: godwit.record.v1.Batch.started:type_name -> google.protobuf.Timestamp
+	3, // 1: godwit.record.v1.Batch.plan:type_name -> godwit.record.v1.PageRef
+	2, // 2: godwit.record.v1.Batch.created:type_name -> google.protobuf.Timestamp
+	4, // 3: godwit.record.v1.Batch.finished:type_name -> godwit.record.v1.Page
+	3, // 4: godwit.record.v1.Batch.result:type_name -> godwit.record.v1.PageRef
+	5, // 5: godwit.record.v1.Batch.error:type_name -> godwit.record.v1.Error
+	6, // 6: godwit.record.v1.BatchStatus.counts:type_name -> godwit.record.v1.Counts
+	3, // 7: godwit.record.v1.BatchStatus.result:type_name -> godwit.record.v1.PageRef
+	5, // 8: godwit.record.v1.BatchStatus.error:type_name -> godwit.record.v1.Error
 	9, // [9:9] is the sub-list for method output_type
 	9, // [9:9] is the sub-list for method input_type
 	9, // [9:9] is the sub-list for extension type_name
@@ -477,6 +346,7 @@ func file_godwit_record_v1_batch_proto_init() {
 	if File_godwit_record_v1_batch_proto != nil {
 		return
 	}
+	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -484,7 +354,7 @@ func file_godwit_record_v1_batch_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_batch_proto_rawDesc), len(file_godwit_record_v1_batch_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
