@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/pages"
 	"godwit/transfer/content"
 	"godwit/transfer/request"
 	"godwit/transfer/tree"
@@ -95,7 +96,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *tree.Spec {
 // EncodeSync writes a state, except for its settings, to a record body.
 func EncodeSync(b *recordpb.Sync, s *tree.State) {
 	b.Id, b.Created, b.Updated, b.Paused = s.Spec.Name, Timestamp(s.Created), Timestamp(s.Updated), s.Paused
-	b.Index, b.LastSuccess, b.NextRun = s.Index, Timestamp(s.LastSuccess), Timestamp(s.NextRun)
+	b.Index, b.LastSuccess, b.NextRun = pages.TableProto(s.Index), Timestamp(s.LastSuccess), Timestamp(s.NextRun)
 	b.Queued, b.Dropped = s.Queued, s.Dropped
 	b.Runs = make([]*recordpb.SyncRun, len(s.Runs))
 	for i := range s.Runs {
@@ -111,7 +112,7 @@ func DecodeSync(b *recordpb.Sync, sealer Sealer) (*tree.State, error) {
 	}
 	s := &tree.State{
 		Spec: *spec, Created: FromTimestamp(b.GetCreated()), Updated: FromTimestamp(b.GetUpdated()), Paused: b.GetPaused(),
-		Index: b.GetIndex(), LastSuccess: FromTimestamp(b.GetLastSuccess()), NextRun: FromTimestamp(b.GetNextRun()),
+		Index: pages.TableOf(b.GetIndex()), LastSuccess: FromTimestamp(b.GetLastSuccess()), NextRun: FromTimestamp(b.GetNextRun()),
 		Queued: b.GetQueued(), Dropped: b.GetDropped(), Node: b.GetNode(),
 	}
 	for _, r := range b.GetRuns() {
@@ -126,8 +127,8 @@ func encodeRun(r *tree.Run) *recordpb.SyncRun {
 		Number: r.Number, DryRun: r.DryRun, Status: string(r.Status), Step: string(r.Step),
 		Started: Timestamp(r.Started), Finished: Timestamp(r.Finished),
 		Cursor:  &recordpb.SyncCursor{After: []byte(at.After), SourceFiles: at.Listed.Source, DestinationFiles: at.Listed.Destination, Paths: at.Paths},
-		Planned: r.Planned, Counts: EncodeCounts(&r.Counts), InFlight: r.InFlight, GapCount: r.GapCount,
-		Reason: r.Reason, Error: EncodeError(r.Err), Table: r.Table, Task: r.TaskID,
+		Planned: r.Planned, Counts: pages.CountsProto(r.Counts), InFlight: r.InFlight, GapCount: r.GapCount,
+		Reason: r.Reason, Error: EncodeError(r.Err), Table: pages.TableProto(r.Table), Task: r.TaskID,
 	}
 	for _, file := range at.Files {
 		b.Cursor.Files = append(b.Cursor.Files, []byte(file))
@@ -146,8 +147,8 @@ func decodeRun(b *recordpb.SyncRun) tree.Run {
 		Cursor: tree.Cursor{
 			After: string(at.GetAfter()), Listed: tree.Listed{Source: at.GetSourceFiles(), Destination: at.GetDestinationFiles()}, Paths: at.GetPaths(),
 		},
-		Planned: b.GetPlanned(), Counts: DecodeCounts(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(),
-		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: b.GetTable(), TaskID: b.GetTask(),
+		Planned: b.GetPlanned(), Counts: pages.CountsOf(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(),
+		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: pages.TableOf(b.GetTable()), TaskID: b.GetTask(),
 	}
 	for _, file := range at.GetFiles() {
 		r.Cursor.Files = append(r.Cursor.Files, string(file))
@@ -156,24 +157,4 @@ func decodeRun(b *recordpb.SyncRun) tree.Run {
 		r.Gaps = append(r.Gaps, tree.Gap{Folder: string(g.GetFolder()), AtDestination: g.GetAtDestination(), Err: DecodeError(g.GetError())})
 	}
 	return r
-}
-
-// EncodeCounts encodes the counts of a run or a batch.
-func EncodeCounts(c *tree.Counts) *recordpb.SyncCounts {
-	amount := func(a tree.Amount) *recordpb.SyncAmount { return &recordpb.SyncAmount{Files: a.Files, Bytes: a.Bytes} }
-	b := &recordpb.SyncCounts{Pending: amount(c.Pending), Deletable: amount(c.Deletable)}
-	for _, a := range c.Done {
-		b.Done = append(b.Done, amount(a))
-	}
-	return b
-}
-
-// DecodeCounts is the inverse of EncodeCounts.
-func DecodeCounts(b *recordpb.SyncCounts) tree.Counts {
-	amount := func(a *recordpb.SyncAmount) tree.Amount { return tree.Amount{Files: a.GetFiles(), Bytes: a.GetBytes()} }
-	c := tree.Counts{Pending: amount(b.GetPending()), Deletable: amount(b.GetDeletable())}
-	for i, a := range b.GetDone()[:min(len(b.GetDone()), len(c.Done))] {
-		c.Done[i] = amount(a)
-	}
-	return c
 }

@@ -75,8 +75,9 @@ type Run struct {
 	Reason string
 	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
 	Err *errcode.Error
-	// Table is the root of the table of the run's pages; "" if there are none.
-	Table string
+	// Table has the report of a run that has ended, until the retention period has passed. Before the
+	// end, it has the entries as they were when the current step began.
+	Table Table
 	// TaskID is the task that reports the end of the run; "" for none.
 	TaskID string
 }
@@ -90,8 +91,8 @@ type State struct {
 	Paused bool
 	// Runs are the last runs, newest first. Only the first may not have ended.
 	Runs []Run
-	// Index is the root of the table of the index; "" before the first run has ended.
-	Index string
+	// Index has what the runs so far have left in sync.
+	Index Table
 	// LastSuccess is the end of the last run that has succeeded and was no dry run.
 	LastSuccess time.Time
 	// NextRun is when the schedule starts the next run; zero without a schedule.

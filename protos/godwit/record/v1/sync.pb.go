@@ -30,16 +30,13 @@ type Sync struct {
 	// The name.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// A sealed SyncSpec.
-	Sealed []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// Distinguishes the batches, tasks and pages of this sync from those of an earlier one of its name.
-	Nonce   string                 `protobuf:"bytes,3,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Sealed  []byte                 `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	Created *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=created,proto3" json:"created,omitempty"`
 	Updated *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=updated,proto3" json:"updated,omitempty"`
 	Paused  bool                   `protobuf:"varint,6,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Newest first.
-	Runs []*SyncRun `protobuf:"bytes,7,rep,name=runs,proto3" json:"runs,omitempty"`
-	// The root of the table of the index.
-	Index       string                 `protobuf:"bytes,8,opt,name=index,proto3" json:"index,omitempty"`
+	Runs        []*SyncRun             `protobuf:"bytes,7,rep,name=runs,proto3" json:"runs,omitempty"`
+	Index       []*PageRef             `protobuf:"bytes,8,rep,name=index,proto3" json:"index,omitempty"`
 	LastSuccess *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=last_success,json=lastSuccess,proto3" json:"last_success,omitempty"`
 	NextRun     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=next_run,json=nextRun,proto3" json:"next_run,omitempty"`
 	Queued      bool                   `protobuf:"varint,11,opt,name=queued,proto3" json:"queued,omitempty"`
@@ -95,13 +92,6 @@ func (x *Sync) GetSealed() []byte {
 	return nil
 }
 
-func (x *Sync) GetNonce() string {
-	if x != nil {
-		return x.Nonce
-	}
-	return ""
-}
-
 func (x *Sync) GetCreated() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Created
@@ -130,11 +120,11 @@ func (x *Sync) GetRuns() []*SyncRun {
 	return nil
 }
 
-func (x *Sync) GetIndex() string {
+func (x *Sync) GetIndex() []*PageRef {
 	if x != nil {
 		return x.Index
 	}
-	return ""
+	return nil
 }
 
 func (x *Sync) GetLastSuccess() *timestamppb.Timestamp {
@@ -182,12 +172,12 @@ func (x *Sync) GetNode() string {
 // SyncWork is what the owner of a sync has begun, and the next owner continues.
 type SyncWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The batches whose results are not in the table yet. A batch is named here before it is created.
+	// The batches whose results are not in "done" yet, in order. A batch is named here before it is created.
 	Open []*SyncBatch `protobuf:"bytes,1,rep,name=open,proto3" json:"open,omitempty"`
 	// The ids of batches that must be deleted.
 	Spent []string `protobuf:"bytes,2,rep,name=spent,proto3" json:"spent,omitempty"`
-	// The pages before this position were given to batches in the current step.
-	Dealt int64 `protobuf:"varint,3,opt,name=dealt,proto3" json:"dealt,omitempty"`
+	// The first pages of the run as the current step leaves them.
+	Done []*PageRef `protobuf:"bytes,3,rep,name=done,proto3" json:"done,omitempty"`
 	// The status with which the run ends when its batches have stopped.
 	Ending       string `protobuf:"bytes,4,opt,name=ending,proto3" json:"ending,omitempty"`
 	QueuedDryRun bool   `protobuf:"varint,5,opt,name=queued_dry_run,json=queuedDryRun,proto3" json:"queued_dry_run,omitempty"`
@@ -251,11 +241,11 @@ func (x *SyncWork) GetSpent() []string {
 	return nil
 }
 
-func (x *SyncWork) GetDealt() int64 {
+func (x *SyncWork) GetDone() []*PageRef {
 	if x != nil {
-		return x.Dealt
+		return x.Done
 	}
-	return 0
+	return nil
 }
 
 func (x *SyncWork) GetEnding() string {
@@ -325,7 +315,9 @@ type SyncBatch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The position of its page in the table.
-	Page          int64 `protobuf:"varint,2,opt,name=page,proto3" json:"page,omitempty"`
+	Page int64 `protobuf:"varint,2,opt,name=page,proto3" json:"page,omitempty"`
+	// Set when the batch has ended.
+	Result        *PageRef `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -374,6 +366,13 @@ func (x *SyncBatch) GetPage() int64 {
 	return 0
 }
 
+func (x *SyncBatch) GetResult() *PageRef {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
 type SyncRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Number        int64                  `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
@@ -384,13 +383,13 @@ type SyncRun struct {
 	Finished      *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=finished,proto3" json:"finished,omitempty"`
 	Cursor        *SyncCursor            `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	Planned       bool                   `protobuf:"varint,8,opt,name=planned,proto3" json:"planned,omitempty"`
-	Counts        *SyncCounts            `protobuf:"bytes,9,opt,name=counts,proto3" json:"counts,omitempty"`
+	Counts        *Counts                `protobuf:"bytes,9,opt,name=counts,proto3" json:"counts,omitempty"`
 	InFlight      int64                  `protobuf:"varint,10,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
 	Gaps          []*SyncGap             `protobuf:"bytes,11,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	GapCount      int64                  `protobuf:"varint,12,opt,name=gap_count,json=gapCount,proto3" json:"gap_count,omitempty"`
 	Reason        string                 `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	Error         *Error                 `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`
-	Table         string                 `protobuf:"bytes,15,opt,name=table,proto3" json:"table,omitempty"`
+	Table         []*PageRef             `protobuf:"bytes,15,rep,name=table,proto3" json:"table,omitempty"`
 	Task          string                 `protobuf:"bytes,16,opt,name=task,proto3" json:"task,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -482,7 +481,7 @@ func (x *SyncRun) GetPlanned() bool {
 	return false
 }
 
-func (x *SyncRun) GetCounts() *SyncCounts {
+func (x *SyncRun) GetCounts() *Counts {
 	if x != nil {
 		return x.Counts
 	}
@@ -524,11 +523,11 @@ func (x *SyncRun) GetError() *Error {
 	return nil
 }
 
-func (x *SyncRun) GetTable() string {
+func (x *SyncRun) GetTable() []*PageRef {
 	if x != nil {
 		return x.Table
 	}
-	return ""
+	return nil
 }
 
 func (x *SyncRun) GetTask() string {
@@ -615,119 +614,6 @@ func (x *SyncCursor) GetPaths() int64 {
 	return 0
 }
 
-type SyncCounts struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// By outcome.
-	Done          []*SyncAmount `protobuf:"bytes,1,rep,name=done,proto3" json:"done,omitempty"`
-	Pending       *SyncAmount   `protobuf:"bytes,2,opt,name=pending,proto3" json:"pending,omitempty"`
-	Deletable     *SyncAmount   `protobuf:"bytes,3,opt,name=deletable,proto3" json:"deletable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SyncCounts) Reset() {
-	*x = SyncCounts{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SyncCounts) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SyncCounts) ProtoMessage() {}
-
-func (x *SyncCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SyncCounts.ProtoReflect.Descriptor instead.
-func (*SyncCounts) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *SyncCounts) GetDone() []*SyncAmount {
-	if x != nil {
-		return x.Done
-	}
-	return nil
-}
-
-func (x *SyncCounts) GetPending() *SyncAmount {
-	if x != nil {
-		return x.Pending
-	}
-	return nil
-}
-
-func (x *SyncCounts) GetDeletable() *SyncAmount {
-	if x != nil {
-		return x.Deletable
-	}
-	return nil
-}
-
-type SyncAmount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
-	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SyncAmount) Reset() {
-	*x = SyncAmount{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SyncAmount) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SyncAmount) ProtoMessage() {}
-
-func (x *SyncAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SyncAmount.ProtoReflect.Descriptor instead.
-func (*SyncAmount) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *SyncAmount) GetFiles() int64 {
-	if x != nil {
-		return x.Files
-	}
-	return 0
-}
-
-func (x *SyncAmount) GetBytes() int64 {
-	if x != nil {
-		return x.Bytes
-	}
-	return 0
-}
-
 type SyncGap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Folder        []byte                 `protobuf:"bytes,1,opt,name=folder,proto3" json:"folder,omitempty"`
@@ -739,7 +625,7 @@ type SyncGap struct {
 
 func (x *SyncGap) Reset() {
 	*x = SyncGap{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +637,7 @@ func (x *SyncGap) String() string {
 func (*SyncGap) ProtoMessage() {}
 
 func (x *SyncGap) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +650,7 @@ func (x *SyncGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncGap.ProtoReflect.Descriptor instead.
 func (*SyncGap) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncGap) GetFolder() []byte {
@@ -823,7 +709,7 @@ type SyncSpec struct {
 
 func (x *SyncSpec) Reset() {
 	*x = SyncSpec{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +721,7 @@ func (x *SyncSpec) String() string {
 func (*SyncSpec) ProtoMessage() {}
 
 func (x *SyncSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +734,7 @@ func (x *SyncSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSpec.ProtoReflect.Descriptor instead.
 func (*SyncSpec) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncSpec) GetName() string {
@@ -1047,7 +933,7 @@ type SyncCall struct {
 
 func (x *SyncCall) Reset() {
 	*x = SyncCall{}
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +945,7 @@ func (x *SyncCall) String() string {
 func (*SyncCall) ProtoMessage() {}
 
 func (x *SyncCall) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_record_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +958,7 @@ func (x *SyncCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCall.ProtoReflect.Descriptor instead.
 func (*SyncCall) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_record_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SyncCall) GetSealed() []byte {
@@ -1107,27 +993,26 @@ var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf9\x03\n" +
+	"\x1bgodwit/record/v1/sync.proto\x12\x10godwit.record.v1\x1a\x1bgodwit/record/v1/page.proto\x1a\x1dgodwit/record/v1/record.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfe\x03\n" +
 	"\x04Sync\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x12\x14\n" +
-	"\x05nonce\x18\x03 \x01(\tR\x05nonce\x124\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\x124\n" +
 	"\acreated\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\acreated\x124\n" +
 	"\aupdated\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aupdated\x12\x16\n" +
 	"\x06paused\x18\x06 \x01(\bR\x06paused\x12-\n" +
-	"\x04runs\x18\a \x03(\v2\x19.godwit.record.v1.SyncRunR\x04runs\x12\x14\n" +
-	"\x05index\x18\b \x01(\tR\x05index\x12=\n" +
+	"\x04runs\x18\a \x03(\v2\x19.godwit.record.v1.SyncRunR\x04runs\x12/\n" +
+	"\x05index\x18\b \x03(\v2\x19.godwit.record.v1.PageRefR\x05index\x12=\n" +
 	"\flast_success\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\vlastSuccess\x125\n" +
 	"\bnext_run\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\anextRun\x12\x16\n" +
 	"\x06queued\x18\v \x01(\bR\x06queued\x12\x18\n" +
 	"\adropped\x18\f \x01(\x03R\adropped\x12.\n" +
 	"\x04work\x18\r \x01(\v2\x1a.godwit.record.v1.SyncWorkR\x04work\x12\x12\n" +
-	"\x04node\x18\x0e \x01(\tR\x04node\"\xee\x02\n" +
+	"\x04node\x18\x0e \x01(\tR\x04node\"\x87\x03\n" +
 	"\bSyncWork\x12/\n" +
 	"\x04open\x18\x01 \x03(\v2\x1b.godwit.record.v1.SyncBatchR\x04open\x12\x14\n" +
-	"\x05spent\x18\x02 \x03(\tR\x05spent\x12\x14\n" +
-	"\x05dealt\x18\x03 \x01(\x03R\x05dealt\x12\x16\n" +
+	"\x05spent\x18\x02 \x03(\tR\x05spent\x12-\n" +
+	"\x04done\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04done\x12\x16\n" +
 	"\x06ending\x18\x04 \x01(\tR\x06ending\x12$\n" +
 	"\x0equeued_dry_run\x18\x05 \x01(\bR\fqueuedDryRun\x12\x1a\n" +
 	"\bannounce\x18\x06 \x01(\bR\bannounce\x12\x14\n" +
@@ -1138,10 +1023,11 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	" \x01(\tR\bmemberOf\x12\x1d\n" +
 	"\n" +
 	"member_run\x18\v \x01(\x03R\tmemberRun\x12!\n" +
-	"\fmember_phase\x18\f \x01(\tR\vmemberPhase\"/\n" +
+	"\fmember_phase\x18\f \x01(\tR\vmemberPhase\"b\n" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
-	"\x04page\x18\x02 \x01(\x03R\x04page\"\xb4\x04\n" +
+	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xcb\x04\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1150,15 +1036,15 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\astarted\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\astarted\x126\n" +
 	"\bfinished\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\bfinished\x124\n" +
 	"\x06cursor\x18\a \x01(\v2\x1c.godwit.record.v1.SyncCursorR\x06cursor\x12\x18\n" +
-	"\aplanned\x18\b \x01(\bR\aplanned\x124\n" +
-	"\x06counts\x18\t \x01(\v2\x1c.godwit.record.v1.SyncCountsR\x06counts\x12\x1b\n" +
+	"\aplanned\x18\b \x01(\bR\aplanned\x120\n" +
+	"\x06counts\x18\t \x01(\v2\x18.godwit.record.v1.CountsR\x06counts\x12\x1b\n" +
 	"\tin_flight\x18\n" +
 	" \x01(\x03R\binFlight\x12-\n" +
 	"\x04gaps\x18\v \x03(\v2\x19.godwit.record.v1.SyncGapR\x04gaps\x12\x1b\n" +
 	"\tgap_count\x18\f \x01(\x03R\bgapCount\x12\x16\n" +
 	"\x06reason\x18\r \x01(\tR\x06reason\x12-\n" +
-	"\x05error\x18\x0e \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x14\n" +
-	"\x05table\x18\x0f \x01(\tR\x05table\x12\x12\n" +
+	"\x05error\x18\x0e \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12/\n" +
+	"\x05table\x18\x0f \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
 	"\x04task\x18\x10 \x01(\tR\x04task\"\x9e\x01\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
@@ -1166,16 +1052,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x05files\x18\x02 \x03(\fR\x05files\x12!\n" +
 	"\fsource_files\x18\x03 \x01(\x03R\vsourceFiles\x12+\n" +
 	"\x11destination_files\x18\x04 \x01(\x03R\x10destinationFiles\x12\x14\n" +
-	"\x05paths\x18\x05 \x01(\x03R\x05paths\"\xb2\x01\n" +
-	"\n" +
-	"SyncCounts\x120\n" +
-	"\x04done\x18\x01 \x03(\v2\x1c.godwit.record.v1.SyncAmountR\x04done\x126\n" +
-	"\apending\x18\x02 \x01(\v2\x1c.godwit.record.v1.SyncAmountR\apending\x12:\n" +
-	"\tdeletable\x18\x03 \x01(\v2\x1c.godwit.record.v1.SyncAmountR\tdeletable\"8\n" +
-	"\n" +
-	"SyncAmount\x12\x14\n" +
-	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
-	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"w\n" +
+	"\x05paths\x18\x05 \x01(\x03R\x05paths\"w\n" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
@@ -1234,20 +1111,20 @@ func file_godwit_record_v1_sync_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_sync_proto_rawDescData
 }
 
-var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_godwit_record_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Sync)(nil),                  // 0: godwit.record.v1.Sync
 	(*SyncWork)(nil),              // 1: godwit.record.v1.SyncWork
 	(*SyncBatch)(nil),             // 2: godwit.record.v1.SyncBatch
 	(*SyncRun)(nil),               // 3: godwit.record.v1.SyncRun
 	(*SyncCursor)(nil),            // 4: godwit.record.v1.SyncCursor
-	(*SyncCounts)(nil),            // 5: godwit.record.v1.SyncCounts
-	(*SyncAmount)(nil),            // 6: godwit.record.v1.SyncAmount
-	(*SyncGap)(nil),               // 7: godwit.record.v1.SyncGap
-	(*SyncSpec)(nil),              // 8: godwit.record.v1.SyncSpec
-	(*SyncCall)(nil),              // 9: godwit.record.v1.SyncCall
-	nil,                           // 10: godwit.record.v1.SyncSpec.ChecksumsEntry
-	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
+	(*SyncGap)(nil),               // 5: godwit.record.v1.SyncGap
+	(*SyncSpec)(nil),              // 6: godwit.record.v1.SyncSpec
+	(*SyncCall)(nil),              // 7: godwit.record.v1.SyncCall
+	nil,                           // 8: godwit.record.v1.SyncSpec.ChecksumsEntry
+	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
+	(*PageRef)(nil),               // 10: godwit.record.v1.PageRef
+	(*Counts)(nil),                // 11: godwit.record.v1.Counts
 	(*Error)(nil),                 // 12: godwit.record.v1.Error
 	(*Spec)(nil),                  // 13: godwit.record.v1.Spec
 	(*Secret)(nil),                // 14: godwit.record.v1.Secret
@@ -1255,33 +1132,34 @@ var file_godwit_record_v1_sync_proto_goTypes = []any{
 	(*Notification)(nil),          // 16: godwit.record.v1.Notification
 }
 var file_godwit_record_v1_sync_proto_depIdxs = []int32{
-	11, // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
-	11, // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
+	9,  // 0: godwit.record.v1.Sync.created:type_name -> google.protobuf.Timestamp
+	9,  // 1: godwit.record.v1.Sync.updated:type_name -> google.protobuf.Timestamp
 	3,  // 2: godwit.record.v1.Sync.runs:type_name -> godwit.record.v1.SyncRun
-	11, // 3: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
-	11, // 4: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
-	1,  // 5: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
-	2,  // 6: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
-	11, // 7: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
-	11, // 8: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
-	4,  // 9: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
-	5,  // 10: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.SyncCounts
-	7,  // 11: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
-	12, // 12: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
-	6,  // 13: godwit.record.v1.SyncCounts.done:type_name -> godwit.record.v1.SyncAmount
-	6,  // 14: godwit.record.v1.SyncCounts.pending:type_name -> godwit.record.v1.SyncAmount
-	6,  // 15: godwit.record.v1.SyncCounts.deletable:type_name -> godwit.record.v1.SyncAmount
-	12, // 16: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
-	13, // 17: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
-	14, // 18: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
-	10, // 19: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
-	15, // 20: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
-	16, // 21: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	10, // 3: godwit.record.v1.Sync.index:type_name -> godwit.record.v1.PageRef
+	9,  // 4: godwit.record.v1.Sync.last_success:type_name -> google.protobuf.Timestamp
+	9,  // 5: godwit.record.v1.Sync.next_run:type_name -> google.protobuf.Timestamp
+	1,  // 6: godwit.record.v1.Sync.work:type_name -> godwit.record.v1.SyncWork
+	2,  // 7: godwit.record.v1.SyncWork.open:type_name -> godwit.record.v1.SyncBatch
+	10, // 8: godwit.record.v1.SyncWork.done:type_name -> godwit.record.v1.PageRef
+	10, // 9: godwit.record.v1.SyncBatch.result:type_name -> godwit.record.v1.PageRef
+	9,  // 10: godwit.record.v1.SyncRun.started:type_name -> google.protobuf.Timestamp
+	9,  // 11: godwit.record.v1.SyncRun.finished:type_name -> google.protobuf.Timestamp
+	4,  // 12: godwit.record.v1.SyncRun.cursor:type_name -> godwit.record.v1.SyncCursor
+	11, // 13: godwit.record.v1.SyncRun.counts:type_name -> godwit.record.v1.Counts
+	5,  // 14: godwit.record.v1.SyncRun.gaps:type_name -> godwit.record.v1.SyncGap
+	12, // 15: godwit.record.v1.SyncRun.error:type_name -> godwit.record.v1.Error
+	10, // 16: godwit.record.v1.SyncRun.table:type_name -> godwit.record.v1.PageRef
+	12, // 17: godwit.record.v1.SyncGap.error:type_name -> godwit.record.v1.Error
+	13, // 18: godwit.record.v1.SyncSpec.template:type_name -> godwit.record.v1.Spec
+	14, // 19: godwit.record.v1.SyncSpec.template_secret:type_name -> godwit.record.v1.Secret
+	8,  // 20: godwit.record.v1.SyncSpec.checksums:type_name -> godwit.record.v1.SyncSpec.ChecksumsEntry
+	15, // 21: godwit.record.v1.SyncSpec.task:type_name -> godwit.record.v1.TaskSpec
+	16, // 22: godwit.record.v1.SyncSpec.notifications:type_name -> godwit.record.v1.Notification
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_sync_proto_init() }
@@ -1289,15 +1167,16 @@ func file_godwit_record_v1_sync_proto_init() {
 	if File_godwit_record_v1_sync_proto != nil {
 		return
 	}
+	file_godwit_record_v1_page_proto_init()
 	file_godwit_record_v1_record_proto_init()
-	file_godwit_record_v1_sync_proto_msgTypes[8].OneofWrappers = []any{}
+	file_godwit_record_v1_sync_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_sync_proto_rawDesc), len(file_godwit_record_v1_sync_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
