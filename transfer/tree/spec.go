@@ -14,6 +14,7 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"
+	"godwit/transfer/schedule"
 	"godwit/transfer/task"
 )
 
@@ -21,10 +22,7 @@ import (
 const (
 	maxSyncName = 64
 	// maxListed bounds the patterns, paths and checksums together, in bytes: a record holds them.
-	maxListed   = 1 << 20
-	minInterval = time.Minute
-	maxInterval = 366 * 24 * time.Hour
-	maxCron     = 256
+	maxListed = 1 << 20
 )
 
 // exampleFile is the path with which a template is checked.
@@ -295,17 +293,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 	return f.Check()
 }
 
-func checkSchedule(s *Spec) *errcode.Error {
-	switch {
-	case s.Every != 0 && s.Cron != "":
-		return errcode.Invalid(errcode.Field, "cron", "a schedule is an interval or a cron expression, not both")
-	case s.Every != 0 && (s.Every < minInterval || s.Every > maxInterval):
-		return errcode.Invalid(errcode.Duration, "every", "the interval is 1 minute to 366 days")
-	case len(s.Cron) > maxCron:
-		return errcode.Invalid(errcode.TooLarge, "cron", "an expression has at most %d bytes", maxCron)
-	}
-	return nil
-}
+func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
 // normalizeEnd checks what happens at the end of a run.
 func normalizeEnd(s *Spec) (e *errcode.Error) {

@@ -8,6 +8,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/request"
+	"godwit/transfer/schedule"
 )
 
 // Limits of a Spec.
@@ -16,10 +17,7 @@ const (
 	defaultItems = 1000
 	MaxItems     = 5000
 	MaxKeep      = 100
-	maxVersions  = 10_000 // a record has room for them
-	MinInterval  = time.Minute
-	maxInterval  = 366 * 24 * time.Hour
-	maxCron      = 256
+	maxVersions  = 10_000  // a record has room for them
 	MaxList      = 1 << 20 // bytes
 	groupPrefix  = "warm-"
 	stampLayout  = "20060102-150405"
@@ -35,8 +33,7 @@ type Spec struct {
 	List     []byte
 	// Group is the template for the completion group of each run.
 	Group completion.Spec
-	// Every and Cron are the schedule; without both the set runs only on request. The syntax of
-	// Cron is not checked here.
+	// Every and Cron are the schedule; without both the set runs only on request.
 	Every time.Duration
 	Cron  string
 	// MaxItems limits the number of items, MaxBytes the sum of their sizes; 0 is no limit.
@@ -63,7 +60,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	if e := CheckName(s.Name); e != nil {
 		return s, e
 	}
-	if e := normalizeTimes(&s); e != nil {
+	if e := schedule.Check(s.Every, s.Cron); e != nil {
 		return s, e
 	}
 	switch {
@@ -86,22 +83,6 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		return s, invalid(errcode.Limit, "keep", "a set has at most 10000 versions, which is keep times max_items")
 	}
 	return s, normalizeDownload(&s)
-}
-
-func normalizeTimes(s *Spec) *errcode.Error {
-	switch {
-	case s.Every != 0 && s.Cron != "":
-		return invalid(errcode.Field, "cron", "say when it runs with every or with cron")
-	case s.Every != 0 && (s.Every < MinInterval || s.Every > maxInterval):
-		return invalid(errcode.Duration, "every", "a set runs every minute to every 366 days")
-	case len(s.Cron) > maxCron:
-		return invalid(errcode.TooLarge, "cron", "an expression has at most 256 bytes")
-	case strings.Contains(s.Cron, "@every"):
-		return invalid(errcode.Field, "cron", "every says that")
-	case strings.Contains(s.Cron, "TZ=") && !strings.Contains(s.Cron, " "):
-		return invalid(errcode.Field, "cron", "a time zone stands before an expression")
-	}
-	return nil
 }
 
 // normalizeDownload checks the template as the download of an example item.

@@ -1,0 +1,114 @@
+package schedule
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"godwit/transfer/errcode"
+)
+
+// everyHour has the bits of all hours in a parsed expression.
+const everyHour = 1<<24 - 1
+
+var weekdays = []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
+
+// expression is a parsed cron expression.
+type expression struct{ cron.SpecSchedule }
+
+func parse(text string) (expression, *errcode.Error) {
+	fields := strings.Fields(text)
+	switch {
+	case len(text) > maxCron:
+		return expression{}, errcode.Invalid(errcode.TooLarge, "cron", "an expression has at most %d bytes", maxCron)
+	case strings.Contains(text, "@every"):
+		return expression{}, errcode.Invalid(errcode.Field, "cron", "@every is not supported; set an interval instead")
+	case strings.Contains(text, "TZ=") && len(fields) < 2: // the library would panic
+		return expression{}, errcode.Invalid(errcode.Field, "cron", "the time zone must be followed by an expression")
+	case len(fields) >= 5:
+		fields[len(fields)-1] = sundayAsZero(fields[len(fields)-1])
+	}
+	parsed, err := cron.ParseStandard(strings.Join(fields, " "))
+	spec, ok := parsed.(*cron.SpecSchedule)
+	if !ok {
+		return expression{}, errcode.Invalid(errcode.Duration, "cron", "the cron expression cannot be read: %v", err)
+	}
+	return expression{*spec}, nil
+}
+
+// sundayAsZero rewrites a weekday field for the library, which does not accept 7.
+func sundayAsZero(field string) string {
+	parts := strings.Split(field, ",")
+	for i, part := range parts {
+		span, stepText, hasStep := strings.Cut(part, "/")
+		from, to, isRange := strings.Cut(span, "-")
+		if !isRange {
+			to = from
+		}
+		step := 1
+		if hasStep {
+			step, _ = strconv.Atoi(stepText)
+		}
+		first, last := weekday(from), weekday(to)
+		if first > 0 && strings.EqualFold(to, "sun") {
+			last = 7
+		}
+		if last != 7 || first < 0 || first > last || step < 1 {
+			continue
+		}
+		var days []string
+		for day := first; day <= last; day += min(step, 8) {
+			days = append(days, weekdays[day%7])
+		}
+		parts[i] = strings.Join(days, ",")
+	}
+	return strings.Join(parts, ",")
+}
+
+// weekday returns the number of a weekday, or -1.
+func weekday(text string) int {
+	if n, err := strconv.Atoi(text); err == nil {
+		return n
+	}
+	return slices.Index(weekdays, strings.ToLower(text))
+}
+
+// next returns the first time after now at which the expression is due, or the zero time.
+func (x expression) next(now time.Time) time.Time {
+	if x.Hour&everyHour == everyHour {
+		return x.Next(now)
+	}
+	zone := x.Location
+	if zone == time.Local {
+		zone = now.Location()
+	}
+	x.Location = time.UTC // the search is over clock readings, which have no gaps or repetitions
+	for reading := x.Next(clockAt(now, zone)); !reading.IsZero(); reading = x.Next(reading) {
+		if due := firstReached(reading, zone); due.After(now) {
+			return due.In(now.Location())
+		}
+	}
+	return time.Time{}
+}
+
+// clockAt returns what a clock in zone shows at t, as a time in UTC.
+func clockAt(t time.Time, zone *time.Location) time.Time {
+	_, offset := t.In(zone).Zone()
+	return t.UTC().Add(time.Duration(offset) * time.Second)
+}
+
+// firstReached returns the first moment at which a clock in zone shows reading or jumps past it.
+func firstReached(reading time.Time, zone *time.Location) time.Time {
+	withOffsetOf := func(t time.Time) time.Time { return reading.Add(t.Sub(clockAt(t, zone))) }
+	early, late := withOffsetOf(reading.AddDate(0, 0, -1)), withOffsetOf(reading.AddDate(0, 0, 1))
+	for _, t := range []time.Time{early, late} {
+		if clockAt(t, zone).Equal(reading) {
+			return t
+		}
+	}
+	endOfGap, _ := early.In(zone).ZoneBounds()
+	return endOfGap
+}

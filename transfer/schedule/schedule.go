@@ -1,0 +1,61 @@
+// Package schedule decides when syncs and warm sets run: at an interval, or at the times of a cron
+// expression. It never reads a clock.
+//
+// An expression has five fields (minute, hour, day of month, month, weekday) or is a name such as
+// @daily. The prefix CRON_TZ=ZONE sets its time zone. Both 0 and 7 are Sunday.
+//
+// Daylight saving time is handled as in cron. A time that the clock skips is due right after the
+// gap, and a time that the clock repeats is due only the first time. An expression that matches
+// every hour keeps its rhythm.
+package schedule
+
+import (
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+const (
+	minInterval = time.Minute
+	maxInterval = 366 * 24 * time.Hour
+	maxCron     = 256 // bytes
+)
+
+// Check validates a schedule: an interval, a cron expression, or neither. The error names the
+// field "every" or "cron".
+func Check(every time.Duration, cron string) *errcode.Error {
+	switch {
+	case every != 0 && cron != "":
+		return errcode.Invalid(errcode.Field, "cron", "a schedule is an interval or a cron expression, not both")
+	case every != 0 && (every < minInterval || every > maxInterval):
+		return errcode.Invalid(errcode.Duration, "every", "the interval is 1 minute to 366 days")
+	case cron == "":
+		return nil
+	}
+	x, e := parse(cron)
+	if e == nil && x.next(time.Unix(0, 0).UTC()).IsZero() {
+		return errcode.Invalid(errcode.Duration, "cron", "the cron expression matches no date; check the day and the month")
+	}
+	return e
+}
+
+// Next returns when the next run is due, or the zero time if there is no valid schedule.
+//
+// An interval counts from started, the start of the last run, so the result may be in the past; it
+// is now if there was no run. A cron expression is due at its first time after now. Without
+// CRON_TZ it uses the time zone of now.
+func Next(every time.Duration, cron string, started, now time.Time) time.Time {
+	switch {
+	case every > 0 && started.IsZero():
+		return now
+	case every > 0:
+		return started.Add(every)
+	case cron == "":
+		return time.Time{}
+	}
+	x, e := parse(cron)
+	if e != nil {
+		return time.Time{}
+	}
+	return x.next(now)
+}
