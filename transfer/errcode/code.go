@@ -155,6 +155,8 @@ const (
 	NotFolder    Code = "list.not_folder"
 
 	NameCollision Code = "name.collision"
+	DestMissing   Code = "dest.missing"
+	DestChanged   Code = "dest.changed"
 
 	StoreDenied      Code = "store.denied"
 	StoreFull        Code = "store.full"

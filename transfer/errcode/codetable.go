@@ -147,6 +147,8 @@ var codeTable = [...]Info{
 	{ListName, Permanent, "UNKNOWN", exitFailed, 502, "Rename the entry on the server: its name is not a safe relative path."},
 	{ListUnsorted, Permanent, "UNKNOWN", exitFailed, 502, "List again with --sort-first: the server does not return its keys in order."},
 	{NotFolder, Refused, "BAD_REQUEST", exitUsage, 400, "Name a folder, or name the file without a final slash."},
+	{DestMissing, Permanent, "CONFLICT", exitFailed, 409, "Run the sync to copy the file again."},
+	{DestChanged, Permanent, "CONFLICT", exitFailed, 409, "Run the sync with --compare checksum to replace the file."},
 	{NameCollision, Permanent, "CONFLICT", exitConflict, 409, "Rename or exclude one of the two paths at the source."},
 
 	{StoreDenied, Permanent, "FORBIDDEN", exitDenied, 502, "Check the permissions of the file or folder and the store's credentials, then retry."},

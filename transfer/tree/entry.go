@@ -154,6 +154,20 @@ func (e *Entry) Size() int64 {
 	return 0
 }
 
+// textSize returns the length of the path and of the ETags.
+func (e *Entry) textSize() int {
+	n := len(e.Path)
+	for _, v := range []*Version{e.Source, e.Destination} {
+		if v != nil {
+			n += len(v.ETag)
+		}
+	}
+	if e.Synced != nil {
+		n += len(e.Synced.Source.ETag) + len(e.Synced.Destination.ETag)
+	}
+	return n
+}
+
 // Succeed ends the pending action. Synced is nil for the outcome Deleted.
 func (e *Entry) Succeed(outcome Outcome, synced *Synced) {
 	if synced != nil {

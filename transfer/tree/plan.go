@@ -21,6 +21,8 @@ const (
 	// batches of a run can be spread evenly.
 	pageBytes      = 64 << 20
 	pageLargeFiles = 32
+	// pageText bounds the paths and ETags of a page in bytes, so that the page can be stored.
+	pageText = 768 << 10
 )
 
 // Cursor is the position of a plan after a page. The zero value is the start.
@@ -95,6 +97,7 @@ type planner struct {
 	page                *Page
 	// smallBytes and largeFiles measure the pending work of the page.
 	smallBytes, largeFiles int64
+	text                   int
 }
 
 func (p *planner) gapAt(destination bool) func(string, *errcode.Error) {
@@ -177,6 +180,7 @@ func (p *planner) fileAbove(path string) string {
 func (p *planner) add(e Entry) {
 	p.page.Entries = append(p.page.Entries, e)
 	p.page.Counts.Count(&e, p.rules.Run)
+	p.text += e.textSize()
 	switch {
 	case e.Action == NoAction || e.Action == Delete:
 	case e.Size() > LargeFile:
@@ -189,7 +193,7 @@ func (p *planner) add(e Entry) {
 func (p *planner) full(endsOldPage bool) bool {
 	n := len(p.page.Entries)
 	switch {
-	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles:
+	case p.page.Counts.Pending.Files >= pageEntries || p.smallBytes >= pageBytes || p.largeFiles >= pageLargeFiles || p.text >= pageText:
 		return true
 	case endsOldPage:
 		return n >= pageEntries/2
@@ -203,6 +207,6 @@ func (p *planner) cut() *Page {
 	page := p.page
 	page.Next = p.at
 	page.Next.Files = slices.Clone(p.at.Files)
-	p.page, p.smallBytes, p.largeFiles = &Page{}, 0, 0
+	p.page, p.smallBytes, p.largeFiles, p.text = &Page{}, 0, 0, 0
 	return page
 }

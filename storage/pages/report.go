@@ -1,0 +1,151 @@
+package pages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/panics"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+const (
+	// verifyChunk is the number of entries that Verify yields at once.
+	verifyChunk = 256
+	// maxFailurePages bounds the pages that Failures reads.
+	maxFailurePages = 64
+)
+
+// Report yields the entries of a run with one of the outcomes, or with any outcome if none is given.
+// Folders that could not be listed come first, as failed entries. An entry with a pending action has
+// the outcome that it is planned to have. An error ends the sequence.
+func (s *Store) Report(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
+	wanted := func(o tree.Outcome) bool { return o != tree.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
+	where := func(c tree.Counts) bool {
+		for outcome, done := range c.Done {
+			if done.Files > 0 && wanted(tree.Outcome(outcome)) {
+				return true
+			}
+		}
+		return c.Pending.Files > 0 || c.Deletable.Files > 0 && wanted(tree.Deleted)
+	}
+	return func(yield func([]tree.Entry, error) bool) {
+		for _, gap := range gaps {
+			if wanted(tree.Failed) && !yield([]tree.Entry{{Path: gap.Folder, Outcome: tree.Failed, Err: gap.Err}}, nil) {
+				return
+			}
+		}
+		for page, err := range s.Pages(ctx, table, Query{Where: where}) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			selected := page.Entries[:0]
+			for _, e := range page.Entries {
+				if e.Outcome = e.OutcomeIn(run); wanted(e.Outcome) {
+					selected = append(selected, e)
+				}
+			}
+			if len(selected) > 0 && !yield(selected, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Failures groups the gaps and the failed entries of a run by error code, the most frequent first.
+// It reads at most 64 pages, so the counts of a run with very many failures are lower bounds.
+func (s *Store) Failures(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap) (failures []tree.Failure, err error) {
+	read := 0
+	for entries, err := range s.Report(ctx, run, table, gaps, []tree.Outcome{tree.Failed}) {
+		if err != nil {
+			return failures, err
+		}
+		for _, e := range entries {
+			if e.Err != nil {
+				failures = tree.AddFailure(failures, e.Path, e.Err)
+			}
+		}
+		if read++; read == len(gaps)+maxFailurePages {
+			break
+		}
+	}
+	slices.SortStableFunc(failures, func(a, b tree.Failure) int { return cmp.Compare(b.Count, a.Count) })
+	return failures, nil
+}
+
+// Destination is the side of a sync that [Store.Verify] examines.
+type Destination interface {
+	// ListDestination yields the files after a path, in byte order.
+	ListDestination(ctx context.Context, after string) iter.Seq[tree.File]
+	// VerifyContent reads a file and returns its CRC-64/NVME.
+	VerifyContent(ctx context.Context, path string) (uint64, error)
+	// Concurrency is the number of files that may be read at once.
+	Concurrency() int
+}
+
+// Verify compares a destination with an index as [tree.Audit] does, and reads the files that need
+// it. An error ends the sequence; a lost page of the index is such an error.
+func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Filter, d Destination, content bool) iter.Seq2[[]tree.Entry, error] {
+	pages := func(yield func([]tree.Entry, error) bool) {
+		for page, err := range s.Pages(ctx, index, Query{}) {
+			if !yield(page.Entries, err) {
+				return
+			}
+		}
+	}
+	return func(yield func([]tree.Entry, error) bool) {
+		var chunk []tree.Entry
+		flush := func() bool {
+			entries := chunk
+			if err := readContent(ctx, d, entries); err != nil {
+				yield(nil, err)
+				return false
+			}
+			chunk = nil
+			return len(entries) == 0 || yield(entries, nil)
+		}
+		for e, err := range tree.Audit(filter, d.ListDestination(ctx, ""), pages, content) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if chunk = append(chunk, e); len(chunk) == verifyChunk && !flush() {
+				return
+			}
+		}
+		flush()
+	}
+}
+
+// readContent carries out the action Verify. A file that cannot be read fails its entry.
+func readContent(ctx context.Context, d Destination, entries []tree.Entry) error {
+	var group errgroup.Group
+	group.SetLimit(d.Concurrency())
+	for i := range entries {
+		e := &entries[i]
+		if e.Action != tree.Verify {
+			continue
+		}
+		group.Go(panics.Func(ctx, func() error {
+			crc, err := d.VerifyContent(ctx, e.Path)
+			var cause *errcode.Error
+			switch {
+			case errors.As(err, &cause):
+				e.Fail(cause)
+			case err != nil:
+				return err
+			default:
+				e.VerifyCRC64(crc)
+			}
+			return nil
+		}))
+	}
+	err := group.Wait()
+	return cmp.Or(context.Cause(ctx), err)
+}
