@@ -19,6 +19,7 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/pages"
 	"godwit/transfer/request"
 )
 
@@ -41,6 +42,8 @@ type Config struct {
 	Version string
 	// Records is the state store.
 	Records storage.RecordStore
+	// Pages holds the pages of syncs; Records by default.
+	Pages pages.Objects
 	// RemoteRecords: each request to the state store takes time and costs money. The node then
 	// keeps summaries of ended records, and records progress less often.
 	RemoteRecords bool
@@ -142,6 +145,9 @@ func (c Config) withDefaults() (Config, error) {
 		return c, errors.New("actors: node name and incarnation are required")
 	case c.Records == nil || c.Backends == nil || c.Sealer == nil:
 		return c, errors.New("actors: record store, backends and sealer are required")
+	}
+	if c.Pages == nil {
+		c.Pages = c.Records
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

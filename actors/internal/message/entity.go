@@ -43,6 +43,12 @@ const (
 	OpChange      = "change"
 	OpRedeliver   = "redeliver"
 	OpCancel      = "cancel"
+	// OpPause stops a sync or a batch until OpResume or OpCreate. OpRun starts a run of a sync, and
+	// OpApprove the deletions that a run has held.
+	OpPause   = "pause"
+	OpResume  = "resume"
+	OpRun     = "run"
+	OpApprove = "approve"
 )
 
 // TurnRequest grants or revokes the turn of a transfer in its transfer group.

@@ -36,6 +36,9 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 	return s
 }
 
+// BackendsOf returns the backends for the work of a transfer, or of a sync with this template.
+func (s Stores) BackendsOf(spec *request.Spec) *backend.Resolver { return s.forTransfer(spec).Backends }
+
 // LacksCredentials reports whether the destination of a transfer needs the credentials of a command
 // that is not running.
 func (s Stores) LacksCredentials(spec *request.Spec) bool {

@@ -10,9 +10,11 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
+	"godwit/actors/internal/places"
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/pages"
 	"godwit/transfer/errcode"
 )
 
@@ -39,6 +41,11 @@ type Config struct {
 	NewScope func() *owner.Scope
 	// Lists receives [Listed] for each record.
 	Lists *actor.PID
+	// OnDemand: syncs and batches of an earlier incarnation wait until a user resumes them.
+	OnDemand bool
+	// Stores has the backends of syncs, and Pages their pages.
+	Stores places.Stores
+	Pages  pages.Objects
 }
 
 // Cluster sends requests to transfers, groups and tasks on all nodes.

@@ -127,7 +127,7 @@ func (s *shard) summarizeEntity(r *entityRow, msg *sets.Idle) {
 	switch {
 	case msg.Absent:
 		s.cfg.Summaries.Remove(r.at)
-	case r.at.Kind != record.KindGroup && !msg.Until.IsZero():
+	case (r.at.Kind == record.KindCompletion || r.at.Kind == record.KindTask) && !msg.Until.IsZero():
 		s.cfg.Summaries.Add(index.EntitySummary(r.at, r.expiry.Finished(), msg.Version))
 	}
 }
