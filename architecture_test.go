@@ -80,7 +80,7 @@ var layers = map[string][]string{
 	"actors":   {"cluster/placement", "storage", "storage/backend", "storage/backend/upload", "storage/mirror", "storage/pages", "internal/protofield", "internal/retry", "internal/webhook", "transfer/...", "protos/..."},
 	"cluster":  {"protos/..."},
 	"storage":  {"internal/network/...", "transfer/*", "protos/godwit/record/v1"},
-	"internal": {"transfer/*"},
+	"internal": {"transfer/..."},
 	"docs":     {"transfer/*"},
 	"transfer": {}, "protos": {}, "panics": {},
 }

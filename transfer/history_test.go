@@ -152,6 +152,9 @@ func (h *history) begin(w words) {
 		Limits:    parts.Limits{MinPart: 1, MaxPart: 1 << 30, PreferredPart: 10, MaxParts: 100},
 		Derivable: !w.has("s3"), ReadBack: !w.has("s3"), Checkpoint: 10 * time.Second,
 	}}
+	if spec.Direction == request.Upload {
+		h.state.Traits.Checkpoint = 0 // as with a local state store
+	}
 	h.record = copyState(h.state)
 }
 

@@ -1,5 +1,4 @@
-// Package retry owns the waiting between tries. What is tried, and whether it is
-// worth another try, it never knows.
+// Package retry sleeps with backoff between attempts.
 package retry
 
 import (
@@ -9,7 +8,7 @@ import (
 	"godwit/transfer"
 )
 
-// maxWait is the longest wait between two tries.
+// maxWait is the longest wait between two attempts.
 const maxWait = 5 * time.Second
 
 // Wait waits longer after each failure in a row. It returns early, with ctx's cause,
