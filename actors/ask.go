@@ -29,18 +29,18 @@ func (answer) SendSystemMessage(*actor.PID, any) {}
 func (answer) Stop(*actor.PID) {}
 
 // ask sends a request and waits for its answer, or the end of ctx or of all actors.
-func (s *System) ask(ctx context.Context, to *actor.PID, msg any) (any, error) {
+func (rt *router) ask(ctx context.Context, to *actor.PID, msg any) (any, error) {
 	first := make(answer, 1)
-	asker, _ := s.actors.ProcessRegistry.Add(first, s.actors.ProcessRegistry.NextId())
-	defer s.actors.ProcessRegistry.Remove(asker)
-	s.actors.Root.RequestWithCustomSender(to, msg, asker)
+	asker, _ := rt.actors.ProcessRegistry.Add(first, rt.actors.ProcessRegistry.NextId())
+	defer rt.actors.ProcessRegistry.Remove(asker)
+	rt.actors.Root.RequestWithCustomSender(to, msg, asker)
 	select {
 	case got := <-first:
 		if _, dead := got.(*actor.DeadLetterResponse); dead {
 			return nil, record.NotHere("")
 		}
 		return got, nil
-	case <-s.ended: // an actor that crashes answers nothing
+	case <-rt.ended: // an actor that crashes answers nothing
 		return nil, record.OutcomeUnknown("")
 	case <-ctx.Done():
 		return nil, &errcode.Error{Code: errcode.StoreUnavailable, Message: "no answer in time; the outcome is not known", Err: context.Cause(ctx)}

@@ -13,6 +13,12 @@ import (
 	"godwit/actors/record"
 )
 
+// balancer places new and waiting work on the nodes with most room.
+type balancer struct {
+	*router
+	guard *ownership.Guard
+}
+
 const (
 	// giveTimeout is how long the check that a shard can move stays valid.
 	giveTimeout = time.Second
@@ -21,34 +27,34 @@ const (
 )
 
 // balancing returns what admission needs to move work to other nodes, nil without gossip.
-func (s *System) balancing() *admission.Balancing {
-	if s.cfg.Gossip == nil {
+func (bl *balancer) balancing() *admission.Balancing {
+	if bl.cfg.Gossip == nil {
 		return nil
 	}
 	return &admission.Balancing{
-		Gossip: s.cfg.Gossip, Owners: s.owners.Table, Give: s.giveShards,
+		Gossip: bl.cfg.Gossip, Owners: bl.owners.Table, Give: bl.giveShards,
 		Capacity: func() (int64, bool) {
-			rate, closed := s.cfg.Links.NodeRate()
-			return rate, closed || s.storeLags() || s.cfg.Constrained != nil && s.cfg.Constrained()
+			rate, closed := bl.cfg.Links.NodeRate()
+			return rate, closed || bl.storeLags() || bl.cfg.Constrained != nil && bl.cfg.Constrained()
 		},
 	}
 }
 
 // storeLags reports whether the state store is out of reach or too slow for a move. A node without
 // the store looks idle, and would attract all work.
-func (s *System) storeLags() bool {
-	return s.owners.Lags(maxStoreLag) || time.Since(s.lease.Guard.LastLate()) < maxStoreLag
+func (bl *balancer) storeLags() bool {
+	return bl.owners.Lags(maxStoreLag) || time.Since(bl.guard.LastLate()) < maxStoreLag
 }
 
 // giveShards starts to move the shards that can move without harm, and returns the others.
-func (s *System) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
+func (bl *balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
 	deadline := time.Now().Add(giveTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	recipients, counts := map[int]ownership.Owner{}, map[string]int{}
 	for _, g := range gifts {
-		movable, err := askFor[shard.Movable](ctx, s, s.registry, &shard.MayMove{Shard: g.Shard, Resumable: g.Running})
-		if err != nil || !bool(movable) || s.storeLags() {
+		movable, err := askFor[shard.Movable](ctx, bl.router, bl.registry, &shard.MayMove{Shard: g.Shard, Resumable: g.Running})
+		if err != nil || !bool(movable) || bl.storeLags() {
 			refused = append(refused, g.Shard)
 			continue
 		}
@@ -56,27 +62,27 @@ func (s *System) giveShards(ctx context.Context, gifts []admission.Gift) (refuse
 		counts[g.To.Node]++
 	}
 	if len(recipients) > 0 {
-		s.owners.Give(recipients, deadline)
+		bl.owners.Give(recipients, deadline)
 	}
 	for node, n := range counts {
-		s.cfg.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
+		bl.cfg.Logger.InfoContext(ctx, "giving shards to another node", slog.String("to", node), slog.Int("shards", n))
 	}
 	return refused
 }
 
 // NewID returns an id for a new transfer. In a cluster, its shard belongs to the node with most
 // room.
-func (s *System) NewID(ctx context.Context) string {
+func (bl *balancer) NewID(ctx context.Context) string {
 	id := ulid.Make().String()
-	if r := s.routes.Load(); r == nil || len(r.topology.Members) < 2 {
+	if r := bl.routes.Load(); r == nil || len(r.topology.Members) < 2 {
 		return id
 	}
-	placed, err := askFor[*admission.Placed](ctx, s, s.slots, &admission.Place{})
+	placed, err := askFor[*admission.Placed](ctx, bl.router, bl.slots, &admission.Place{})
 	if err != nil || placed.Node == "" {
 		return id
 	}
 	// The attempts are limited because the node may have no shards yet.
-	for i := 0; i < record.Shards && s.owners.Owner(record.ShardOf(id)).Node != placed.Node; i++ {
+	for i := 0; i < record.Shards && bl.owners.Owner(record.ShardOf(id)).Node != placed.Node; i++ {
 		id = ulid.Make().String()
 	}
 	return id

@@ -24,6 +24,9 @@ import (
 	"godwit/transfer/request"
 )
 
+// comparer reads sources and destinations outside of a transfer.
+type comparer struct{ stores places.Stores }
+
 // Comparison is the result of comparing the destination of a download with its source.
 type Comparison struct {
 	// Unchanged: the destination holds the content that the source has now.
@@ -41,14 +44,14 @@ func (s *System) Compare(ctx context.Context, spec request.Spec, remembered *cur
 	if e := s.cfg.Access.Check(&spec); e != nil {
 		return Comparison{}, e
 	}
-	there, exists := s.destination(ctx, &spec)
+	there, exists := s.comparer.destination(ctx, &spec)
 	if !exists {
 		return Comparison{}, nil
 	}
-	return s.compare(ctx, &spec, there, remembered, policy)
+	return s.comparer.compare(ctx, &spec, there, remembered, policy)
 }
 
-func (s *System) compare(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
+func (cp *comparer) compare(ctx context.Context, spec *request.Spec, there current.Destination, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
 	var c Comparison
 	if spec.Size >= 0 && !there.Hidden && spec.Size != there.Size {
 		return c, nil
@@ -59,23 +62,23 @@ func (s *System) compare(ctx context.Context, spec *request.Spec, there current.
 	}
 	if judge(nil) == current.NeedsSource {
 		var err error
-		if c, err = s.askSources(ctx, spec, func(source *current.Source) bool { return judge(source) != current.Unproven }); err != nil {
+		if c, err = cp.askSources(ctx, spec, func(source *current.Source) bool { return judge(source) != current.Unproven }); err != nil {
 			return Comparison{}, record.AsError(err)
 		}
 	}
 	if judge(c.Source) == current.NeedsChecksums {
-		there.Checksums = s.readChecksums(ctx, spec, there.ETag, policy.Checksums)
+		there.Checksums = cp.readChecksums(ctx, spec, there.ETag, policy.Checksums)
 	}
 	c.Unchanged = judge(c.Source) == current.Unchanged
 	return c, nil
 }
 
 // destination describes the destination of a download, if it exists or may exist.
-func (s *System) destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
-	if s.cfg.stores().At(spec.Destination) == nil {
+func (cp *comparer) destination(ctx context.Context, spec *request.Spec) (there current.Destination, exists bool) {
+	if cp.stores.At(spec.Destination) == nil {
 		return there, false
 	}
-	info, err := s.result(ctx, spec)
+	info, err := cp.result(ctx, spec)
 	if errors.Is(err, storage.ErrNotPermitted) {
 		return current.Destination{Hidden: true}, true
 	}
@@ -92,8 +95,8 @@ func asDestination(info storage.ObjectInfo) current.Destination {
 
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
 // declared ones. It returns nil if the destination cannot be read, or no longer has the ETag.
-func (s *System) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
-	body, info, err := s.cfg.stores().For(ctx).Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
+func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
+	body, info, err := cp.stores.For(ctx).Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
 	if err != nil {
 		return nil
 	}
@@ -123,10 +126,10 @@ func (s *System) readChecksums(ctx context.Context, spec *request.Spec, etag str
 
 // askSources describes the first of the source and its mirrors that responds. The error is that of
 // the source.
-func (s *System) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
+func (cp *comparer) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
 	for _, url := range slices.Concat([]string{spec.Source}, spec.Mirrors) {
-		c, err := s.askSource(ctx, spec, url, suffices)
+		c, err := cp.askSource(ctx, spec, url, suffices)
 		if err == nil {
 			return c, nil
 		}
@@ -140,23 +143,23 @@ func (s *System) askSources(ctx context.Context, spec *request.Spec, suffices fu
 //
 // No request is conditional: a server answers If-Modified-Since with 304 for an older version too,
 // and a 304 tells neither size nor URL.
-func (s *System) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
+func (cp *comparer) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
 	req := job.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
 	if spec.Method != "" && spec.Method != http.MethodGet {
-		return s.describeSource(ctx, spec, req)
+		return cp.describeSource(ctx, spec, req)
 	}
 	head := req
 	head.Method = http.MethodHead
-	c, err := s.describeSource(ctx, spec, head)
+	c, err := cp.describeSource(ctx, spec, head)
 	if !locator.SchemeOf(url).OverHTTP() || err == nil && tellsSize(c.Source) && suffices(c.Source) {
 		return c, err
 	}
 	firstByte := req
 	firstByte.Length = 1
-	c, err = s.describeSource(ctx, spec, firstByte)
+	c, err = cp.describeSource(ctx, spec, firstByte)
 	if e := (*errcode.Error)(nil); errors.As(err, &e) && (e.Code == errcode.Range || e.Code == errcode.Status || e.Code == errcode.Timeout) {
 		req.Whole = true // the server may refuse ranges
-		return s.describeSource(ctx, spec, req)
+		return cp.describeSource(ctx, spec, req)
 	}
 	return c, err
 }
@@ -168,8 +171,8 @@ func tellsSize(source *current.Source) bool {
 }
 
 // describeSource makes one request and discards its body.
-func (s *System) describeSource(ctx context.Context, spec *request.Spec, req backend.Request) (Comparison, error) {
-	resp, err := s.cfg.stores().For(ctx).Source(spec).Open(ctx, req)
+func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req backend.Request) (Comparison, error) {
+	resp, err := cp.stores.For(ctx).Source(spec).Open(ctx, req)
 	if err != nil {
 		return Comparison{}, err
 	}
@@ -178,7 +181,7 @@ func (s *System) describeSource(ctx context.Context, spec *request.Spec, req bac
 		Validator: resp.Validator, Requested: backend.Identify(spec.Source), URL: resp.Shown.ActualURL, Size: resp.Size,
 	}}
 	if locator.SchemeOf(req.URL).IsStore() {
-		info, err := s.cfg.stores().For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
+		info, err := cp.stores.For(ctx).SourceStore(spec).Stat(ctx, places.Name(req.URL))
 		if err != nil {
 			return Comparison{}, record.StoreError(err)
 		}

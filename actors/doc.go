@@ -11,7 +11,7 @@
 //	slots                package admission: which transfers run
 //	lease                package ownership: renews the lease of this node
 //
-// A request goes from System (router.go) to the node that has the shard of the transfer: to its
+// A request goes from the router to the node that has the shard of the transfer: to its
 // registry, to the shard, and to the transfer's actor, which answers once the change is
 // recorded. A transfer that waits or has ended has no actor, only an entry in its shard and its
 // record in the store.

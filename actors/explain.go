@@ -39,7 +39,7 @@ func (s *System) explainHere(ctx context.Context, id string) *message.Result {
 	case res.Snapshot.Node != s.cfg.Node:
 		waiting = "node " + res.Snapshot.Node + " had it and has neither released it nor been proven to have ended; its lease must run out first"
 	case state.Phase == transfer.PhaseQueued:
-		why, err := askFor[*admission.Explanation](ctx, s, s.slots, &admission.Explain{ID: id})
+		why, err := askFor[*admission.Explanation](ctx, s.router, s.slots, &admission.Explain{ID: id})
 		if err != nil {
 			return &message.Result{Err: record.AsError(err)}
 		}

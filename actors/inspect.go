@@ -39,16 +39,16 @@ func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.V
 	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {
 		head := spec
 		head.Method = http.MethodHead
-		found, err := s.inspect(ctx, head, known, 0)
+		found, err := s.comparer.inspect(ctx, head, known, 0)
 		if err == nil && (found.Unchanged || found.Name != "" || !known.Empty() && !found.Validator.Empty()) {
 			return found, nil
 		}
 	}
-	return s.inspect(ctx, spec, known, read)
+	return s.comparer.inspect(ctx, spec, known, read)
 }
 
-func (s *System) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
-	answer, err := s.cfg.stores().For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
+func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
+	answer, err := cp.stores.For(ctx).Source(&spec).Open(ctx, job.RequestFor(&transfer.State{Spec: spec}, spec.Source, 0, content.UnknownSize))
 	if err != nil {
 		return Inspected{}, record.AsError(err)
 	}

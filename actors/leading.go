@@ -4,12 +4,23 @@ import (
 	"context"
 	"time"
 
+	"godwit/actors/internal/fetch"
+	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 )
+
+// sharer lets transfers and readers on any node use a download that runs on another.
+type sharer struct {
+	*router
+	// sharing makes transfers of the same URL fetch it only once.
+	sharing *watch.Sharing
+	// readers connects readers with downloads that run here.
+	readers *fetch.Readers
+}
 
 // If several transfers want the same URL, one node, which is derived from the URL, knows the one
 // that fetches it.
@@ -19,8 +30,8 @@ import (
 const leadTimeout = 500 * time.Millisecond
 
 // askLeader returns the leading transfer for a key.
-func (s *System) askLeader(ctx context.Context, key []byte, id, lost string) (string, error) {
-	r := s.routes.Load()
+func (sh *sharer) askLeader(ctx context.Context, key []byte, id, lost string) (string, error) {
+	r := sh.routes.Load()
 	if r == nil {
 		return "", record.NotHere(id)
 	}
@@ -28,23 +39,23 @@ func (s *System) askLeader(ctx context.Context, key []byte, id, lost string) (st
 	switch {
 	case m == nil:
 		return "", record.NotHere(id)
-	case m.Name == s.cfg.Node:
-		return s.sharing.Leaders.Lead(key, id, lost), nil
+	case m.Name == sh.cfg.Node:
+		return sh.sharing.Leaders.Lead(key, id, lost), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, leadTimeout)
 	defer cancel()
 	res := &clusterpb.LeadResult{}
-	err := s.call(ctx, *m, kindLead, &clusterpb.LeadCall{Key: key, Id: id, Lost: lost}, res)
+	err := sh.call(ctx, *m, kindLead, &clusterpb.LeadCall{Key: key, Id: id, Lost: lost}, res)
 	return res.GetId(), err
 }
 
-func (s *System) serveLead(_ context.Context, c *clusterpb.LeadCall) (*clusterpb.LeadResult, error) {
-	return &clusterpb.LeadResult{Id: s.sharing.Leaders.Lead(c.GetKey(), c.GetId(), c.GetLost())}, nil
+func (sh *sharer) serveLead(_ context.Context, c *clusterpb.LeadCall) (*clusterpb.LeadResult, error) {
+	return &clusterpb.LeadResult{Id: sh.sharing.Leaders.Lead(c.GetKey(), c.GetId(), c.GetLost())}, nil
 }
 
 // recorded returns a transfer as recorded.
-func (s *System) recorded(ctx context.Context, id string) (*transfer.State, *errcode.Error) {
-	rec, err := s.records.Read(ctx, id)
+func (sh *sharer) recorded(ctx context.Context, id string) (*transfer.State, *errcode.Error) {
+	rec, err := sh.records.Read(ctx, id)
 	if err != nil {
 		return nil, err
 	}

@@ -17,34 +17,43 @@ import (
 	"godwit/transfer/request"
 )
 
+// linkKeeper shares the budgets and rates of network links with the other nodes.
+type linkKeeper struct {
+	*router
+	// fail stops the node.
+	fail func(error)
+	// endLinks stops keepLinks.
+	endLinks func()
+}
+
 // keepLinks enforces the limits of network links until the node stops.
-func (s *System) keepLinks() {
-	links := s.cfg.Links
-	links.Notify(func() { s.actors.Root.Send(s.registry, &message.LinksChanged{}) })
-	if s.cfg.Peers != nil {
-		links.Share(admission.LinkSharing{Nodes: s.usableNodes, Ask: s.requestBandwidth})
+func (lk *linkKeeper) keepLinks() {
+	links := lk.cfg.Links
+	links.Notify(func() { lk.actors.Root.Send(lk.registry, &message.LinksChanged{}) })
+	if lk.cfg.Peers != nil {
+		links.Share(admission.LinkSharing{Nodes: lk.usableNodes, Ask: lk.requestBandwidth})
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	s.endLinks = func() {
+	lk.endLinks = func() {
 		cancel()
 		<-ended
 	}
 	// Budgets are not recorded without this goroutine, so its panic stops the node.
 	ctx = panics.WithSupervisor(ctx, func(e *panics.Error) {
-		e.Log(s.cfg.Logger, "goroutine panicked")
-		s.fail(record.AsError(e))
+		e.Log(lk.cfg.Logger, "goroutine panicked")
+		lk.fail(record.AsError(e))
 	})
 	panics.Go(ctx, func() {
 		defer close(ended)
-		links.SyncAccounts(ctx, s.records, s.cfg.Logger)
+		links.SyncAccounts(ctx, lk.records, lk.cfg.Logger)
 	})
 }
 
 // usableNodes returns the number of nodes that may use links.
-func (s *System) usableNodes() int {
+func (lk *linkKeeper) usableNodes() int {
 	n := 0
-	if r := s.routes.Load(); r != nil {
+	if r := lk.routes.Load(); r != nil {
 		for i := range r.topology.Members {
 			if r.topology.Members[i].Serves() {
 				n++
@@ -56,8 +65,8 @@ func (s *System) usableNodes() int {
 
 // requestBandwidth requests bytes from the node that grants those of a link, which may be this
 // one.
-func (s *System) requestBandwidth(ctx context.Context, name string, d request.Direction, n int64) error {
-	r := s.routes.Load()
+func (lk *linkKeeper) requestBandwidth(ctx context.Context, name string, d request.Direction, n int64) error {
+	r := lk.routes.Load()
 	if r == nil {
 		return record.NotHere("")
 	}
@@ -65,21 +74,21 @@ func (s *System) requestBandwidth(ctx context.Context, name string, d request.Di
 	switch {
 	case m == nil:
 		return record.NotHere("")
-	case m.Name == s.cfg.Node:
-		return s.cfg.Links.Grant(ctx, name, d, n)
+	case m.Name == lk.cfg.Node:
+		return lk.cfg.Links.Grant(ctx, name, d, n)
 	}
-	return s.call(ctx, *m, kindShare, &clusterpb.ShareCall{Link: name, Direction: string(d), Bytes: n}, &clusterpb.ShareResult{})
+	return lk.call(ctx, *m, kindShare, &clusterpb.ShareCall{Link: name, Direction: string(d), Bytes: n}, &clusterpb.ShareResult{})
 }
 
-func (s *System) serveShare(ctx context.Context, c *clusterpb.ShareCall) (*clusterpb.ShareResult, error) {
-	return &clusterpb.ShareResult{}, s.cfg.Links.Grant(ctx, c.GetLink(), request.Direction(c.GetDirection()), c.GetBytes())
+func (lk *linkKeeper) serveShare(ctx context.Context, c *clusterpb.ShareCall) (*clusterpb.ShareResult, error) {
+	return &clusterpb.ShareResult{}, lk.cfg.Links.Grant(ctx, c.GetLink(), request.Direction(c.GetDirection()), c.GetBytes())
 }
 
 // releaseLinks returns unused bytes to the budgets. If that fails, the budget is a little smaller.
-func (s *System) releaseLinks(ctx context.Context) {
-	s.endLinks()
-	if err := s.cfg.Links.Release(ctx, s.records); err != nil {
-		s.cfg.Logger.WarnContext(ctx, "budgets of links not released", slog.Any("error", err))
+func (lk *linkKeeper) releaseLinks(ctx context.Context) {
+	lk.endLinks()
+	if err := lk.cfg.Links.Release(ctx, lk.records); err != nil {
+		lk.cfg.Logger.WarnContext(ctx, "budgets of links not released", slog.Any("error", err))
 	}
 }
 

@@ -50,8 +50,8 @@ func (s *System) serveTouch(_ context.Context, c *clusterpb.GetCall) (*clusterpb
 }
 
 // result describes the object at the destination of a download.
-func (s *System) result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
-	return s.cfg.stores().For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
+func (cp *comparer) result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
+	return cp.stores.For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
 }
 
 // RemoveResult deletes the object at the destination of a download.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/ownership"
@@ -15,6 +17,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
+// nodeAdmin reports the status of nodes and changes their roles.
+type nodeAdmin struct {
+	*router
+	// holder is the actor that renews the lease of this node.
+	holder     *actor.PID
+	throughput *throughputMeter
+}
+
 // Requests about nodes.
 
 // drainPoll is the interval for checking a draining node.
@@ -22,15 +32,15 @@ const drainPoll = 200 * time.Millisecond
 
 // Alive returns once the actors of this node answer, whether or not it reaches the state store
 // and other nodes.
-func (s *System) Alive(ctx context.Context) error {
-	_, err := s.statusHere(ctx)
+func (na *nodeAdmin) Alive(ctx context.Context) error {
+	_, err := na.statusHere(ctx)
 	return err
 }
 
 // Nodes returns all members with their numbers of transfers. These are missing for a member that
 // does not answer.
-func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) {
-	r := s.routes.Load()
+func (na *nodeAdmin) Nodes(ctx context.Context) ([]NodeStatus, error) {
+	r := na.routes.Load()
 	if r == nil {
 		return nil, record.NotHere("")
 	}
@@ -40,7 +50,7 @@ func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) {
 		out[i].Member = m
 		if m.Serves() {
 			group.Go(panics.Func(ctx, func() error {
-				s.fillStatus(ctx, &out[i])
+				na.fillStatus(ctx, &out[i])
 				return nil
 			}))
 		}
@@ -49,13 +59,13 @@ func (s *System) Nodes(ctx context.Context) ([]NodeStatus, error) {
 	return out, ctx.Err()
 }
 
-func (s *System) fillStatus(ctx context.Context, n *NodeStatus) {
-	if s.cfg.Gossip != nil {
-		if load, ok := s.cfg.Gossip.Loads()[n.Name]; ok {
+func (na *nodeAdmin) fillStatus(ctx context.Context, n *NodeStatus) {
+	if na.cfg.Gossip != nil {
+		if load, ok := na.cfg.Gossip.Loads()[n.Name]; ok {
 			n.Load = &load
 		}
 	}
-	if st, err := s.statusOf(ctx, n.Member); err == nil {
+	if st, err := na.statusOf(ctx, n.Member); err == nil {
 		n.Shards = int(st.GetShards())
 		n.Running, n.Queued = int(st.GetTransfers()[string(transfer.PhaseRunning)]), int(st.GetTransfers()[string(transfer.PhaseQueued)])
 	}
@@ -63,21 +73,21 @@ func (s *System) fillStatus(ctx context.Context, n *NodeStatus) {
 
 // Cordon moves everything from a node to others and gives it nothing new, or ends that, and a
 // drain as well.
-func (s *System) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
-	if err := s.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
+func (na *nodeAdmin) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
+	if err := na.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err
 	}
-	return s.node(ctx, name)
+	return na.node(ctx, name)
 }
 
 // Drain moves everything from a node to others, and returns when that is done. If ctx ends before,
 // the drain continues.
-func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
-	if err := s.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
+func (na *nodeAdmin) Drain(ctx context.Context, name string) (NodeStatus, error) {
+	if err := na.assign(ctx, name, ownership.Role{Draining: true}); err != nil {
 		return NodeStatus{}, err
 	}
 	for {
-		n, err := s.node(ctx, name)
+		n, err := na.node(ctx, name)
 		if err != nil {
 			return n, err
 		}
@@ -93,20 +103,20 @@ func (s *System) Drain(ctx context.Context, name string) (NodeStatus, error) {
 	}
 }
 
-func (s *System) node(ctx context.Context, name string) (NodeStatus, error) {
-	m, err := s.memberNamed(name)
+func (na *nodeAdmin) node(ctx context.Context, name string) (NodeStatus, error) {
+	m, err := na.memberNamed(name)
 	if err != nil {
 		return NodeStatus{}, err
 	}
 	n := NodeStatus{Member: m}
 	if m.Serves() {
-		s.fillStatus(ctx, &n)
+		na.fillStatus(ctx, &n)
 	}
 	return n, nil
 }
 
-func (s *System) memberNamed(name string) (Member, error) {
-	if r := s.routes.Load(); r != nil {
+func (rt *router) memberNamed(name string) (Member, error) {
+	if r := rt.routes.Load(); r != nil {
 		if m := r.topology.Member(name); m != nil {
 			return *m, nil
 		}
@@ -115,23 +125,23 @@ func (s *System) memberNamed(name string) (Member, error) {
 }
 
 // assign sets the role of a node.
-func (s *System) assign(ctx context.Context, name string, role ownership.Role) error {
-	m, err := s.memberNamed(name)
+func (na *nodeAdmin) assign(ctx context.Context, name string, role ownership.Role) error {
+	m, err := na.memberNamed(name)
 	switch {
 	case err != nil:
 		return err
-	case s.routes.Load().alone:
+	case na.routes.Load().alone:
 		return &errcode.Error{
 			Code: errcode.State, Op: "change node", Subject: name,
 			Message: "the node is alone: there is nobody to take what it has",
 		}
-	case m.Name == s.cfg.Node:
-		return s.setRole(ctx, role)
+	case m.Name == na.cfg.Node:
+		return na.setRole(ctx, role)
 	case !m.Serves():
 		return nodeUnreachable(name, nil)
 	}
 	call := &clusterpb.RoleCall{Draining: role.Draining, Cordoned: role.Cordoned}
-	if err := s.call(ctx, m, kindRole, call, &clusterpb.RoleResult{}); err != nil {
+	if err := na.call(ctx, m, kindRole, call, &clusterpb.RoleResult{}); err != nil {
 		return nodeUnreachable(name, err)
 	}
 	return nil
@@ -145,7 +155,7 @@ func nodeUnreachable(name string, err error) *errcode.Error {
 }
 
 // setRole sets the role of this node, which is announced to others and kept in the lease.
-func (s *System) setRole(ctx context.Context, role ownership.Role) error {
-	_, err := s.ask(ctx, s.holder, &ownership.SetRole{Role: role})
+func (na *nodeAdmin) setRole(ctx context.Context, role ownership.Role) error {
+	_, err := na.ask(ctx, na.holder, &ownership.SetRole{Role: role})
 	return err
 }

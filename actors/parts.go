@@ -73,7 +73,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		Config: job.Config{
 			Self: self, Started: time.Now(), Alone: alone, OnDemand: cfg.OnDemand, Checkpoint: cfg.checkpoint(),
 			Records: s.records, Stores: cfg.stores(), Resolver: cfg.Resolver,
-			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.readers,
+			Meter: cfg.Meter, Logger: cfg.Logger, Tracer: cfg.Tracer, Random: cfg.Random, NewScope: newScope, Admission: s.slots, Links: cfg.Links, Shortage: cfg.Shortage, Cordoned: s.cordoned, Readers: s.sharer.readers,
 			HasOtherOwner: func(ctx context.Context, rec *record.Transfer) bool { return isTheirs(ctx, claims, rec) },
 			AwaitLease:    func(ctx context.Context) error { return s.lease.Guard.Check(ctx, "transfer", "") },
 			Died: func(ctx context.Context, node, incarnation string) bool {
@@ -82,7 +82,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 				return ownership.Died(ctx, cfg.Records, node, incarnation)
 			},
 			Crashed: cfg.Crashed, Trials: make(chan struct{}, 1),
-			Share:    s.sharing.Source,
+			Share:    s.sharer.sharing.Source,
 			LastType: s.lastType,
 			Syncing:  make(chan struct{}, cfg.maxSyncing()),
 			Publish:  s.hub.Publish, Spool: s.spool, DropTimeout: cfg.CallTimeout,
@@ -113,8 +113,8 @@ func isTheirs(ctx context.Context, claims *ownership.Claims, rec *record.Transfe
 }
 
 // serves reports whether an incarnation is a reachable member of the cluster.
-func (s *System) serves(o ownership.Owner) bool {
-	r := s.routes.Load()
+func (rt *router) serves(o ownership.Owner) bool {
+	r := rt.routes.Load()
 	if r == nil {
 		return false
 	}

@@ -100,16 +100,16 @@ func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]b
 	case kindTurn:
 		return serve(ctx, body, s.serveTurn)
 	case kindPiece:
-		return serve(ctx, body, s.servePiece)
+		return serve(ctx, body, s.sharer.servePiece)
 	case kindShare:
-		return serve(ctx, body, s.serveShare)
+		return serve(ctx, body, s.links.serveShare)
 	case kindTouch:
 		return serve(ctx, body, s.serveTouch)
 	case kindLead:
-		return serve(ctx, body, s.serveLead)
+		return serve(ctx, body, s.sharer.serveLead)
 	case kindLink:
 		return serve(ctx, body, func(ctx context.Context, c *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
-			return askFor[*clusterpb.HostLimitResult](ctx, s, s.slots, &admission.LeaseRequest{From: from, Call: c})
+			return askFor[*clusterpb.HostLimitResult](ctx, s.router, s.slots, &admission.LeaseRequest{From: from, Call: c})
 		})
 	}
 	return nil, fmt.Errorf("this version does not know requests of the kind %q", kind)
@@ -135,38 +135,38 @@ func serve[Req, Res any, PReq interface {
 	return proto.Marshal(res)
 }
 
-func (s *System) serveCreate(ctx context.Context, c *clusterpb.CreateCall) (*clusterpb.Result, error) {
-	state, err := record.DecodeNew(c.GetTransfer(), s.cfg.Sealer)
+func (rt *router) serveCreate(ctx context.Context, c *clusterpb.CreateCall) (*clusterpb.Result, error) {
+	state, err := record.DecodeNew(c.GetTransfer(), rt.cfg.Sealer)
 	if err != nil {
 		return nil, err
 	}
-	return wireResult(s.local(ctx, &message.Create{ID: state.Spec.ID, State: state, Replace: c.GetReplace()}), s.cfg.Sealer), nil
+	return wireResult(rt.local(ctx, &message.Create{ID: state.Spec.ID, State: state, Replace: c.GetReplace()}), rt.cfg.Sealer), nil
 }
 
-func (s *System) serveCommand(ctx context.Context, c *clusterpb.CommandCall) (*clusterpb.Result, error) {
-	ev, err := record.DecodeCommand(c, s.cfg.Sealer)
+func (rt *router) serveCommand(ctx context.Context, c *clusterpb.CommandCall) (*clusterpb.Result, error) {
+	ev, err := record.DecodeCommand(c, rt.cfg.Sealer)
 	if err != nil {
 		return nil, err
 	}
-	return wireResult(s.local(ctx, &message.Command{ID: c.GetId(), ETag: c.GetEtag(), Event: ev}), s.cfg.Sealer), nil
+	return wireResult(rt.local(ctx, &message.Command{ID: c.GetId(), ETag: c.GetEtag(), Event: ev}), rt.cfg.Sealer), nil
 }
 
-func (s *System) serveGet(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Result, error) {
-	return wireResult(s.local(ctx, &message.Get{ID: c.GetId(), Attached: c.GetAttached()}), s.cfg.Sealer), nil
+func (rt *router) serveGet(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Result, error) {
+	return wireResult(rt.local(ctx, &message.Get{ID: c.GetId(), Attached: c.GetAttached()}), rt.cfg.Sealer), nil
 }
 
 func (s *System) serveExplain(ctx context.Context, c *clusterpb.ExplainCall) (*clusterpb.Result, error) {
 	return wireResult(s.explainHere(ctx, c.GetId()), s.cfg.Sealer), nil
 }
 
-func (s *System) serveStatus(ctx context.Context, _ *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
-	return s.statusHere(ctx)
+func (na *nodeAdmin) serveStatus(ctx context.Context, _ *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
+	return na.statusHere(ctx)
 }
 
-func (s *System) serveRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {
-	return &clusterpb.RoleResult{}, s.setRole(ctx, ownership.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
+func (na *nodeAdmin) serveRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {
+	return &clusterpb.RoleResult{}, na.setRole(ctx, ownership.Role{Draining: c.GetDraining(), Cordoned: c.GetCordoned()})
 }
 
-func (s *System) serveTurn(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {
-	return wireResult(s.local(ctx, &message.TurnRequest{ID: c.GetId(), Group: c.GetGroup(), Granted: c.GetGranted()}), s.cfg.Sealer), nil
+func (rt *router) serveTurn(ctx context.Context, c *clusterpb.TurnCall) (*clusterpb.Result, error) {
+	return wireResult(rt.local(ctx, &message.TurnRequest{ID: c.GetId(), Group: c.GetGroup(), Granted: c.GetGranted()}), rt.cfg.Sealer), nil
 }

@@ -25,31 +25,31 @@ const (
 )
 
 // piece requests bytes of a download from the node that fetches it.
-func (s *System) piece(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
-	if node == s.cfg.Node {
-		return s.servePiece(ctx, call)
+func (sh *sharer) piece(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
+	if node == sh.cfg.Node {
+		return sh.servePiece(ctx, call)
 	}
-	to, err := s.memberNamed(node)
+	to, err := sh.memberNamed(node)
 	if err != nil {
 		return nil, err
 	}
 	res := &clusterpb.PieceResult{}
-	return res, s.call(ctx, to, kindPiece, call, res)
+	return res, sh.call(ctx, to, kindPiece, call, res)
 }
 
 // servePiece answers a request for a download of this node.
-func (s *System) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
+func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
 	if c.GetLeaves() {
-		s.readers.Leave(c.GetId(), c.GetReader())
+		sh.readers.Leave(c.GetId(), c.GetReader())
 		return &clusterpb.PieceResult{}, nil
 	}
 	wait, cancel := context.WithTimeout(ctx, pieceTimeout)
 	defer cancel()
 	request := fetch.ReadRequest{Reader: c.GetReader(), Offset: c.GetOffset(), Ahead: c.GetAhead()}
-	if data, gen := s.readers.ReadDirect(wait, c.GetId(), request); gen != nil {
+	if data, gen := sh.readers.ReadDirect(wait, c.GetId(), request); gen != nil {
 		return &clusterpb.PieceResult{Tag: watch.TagOf(gen), Data: data}, nil
 	}
-	end, gen := s.readers.Await(wait, c.GetId(), request)
+	end, gen := sh.readers.Await(wait, c.GetId(), request)
 	if gen == nil {
 		return &clusterpb.PieceResult{Idle: true}, nil
 	}
@@ -57,7 +57,7 @@ func (s *System) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clust
 	if end == 0 {
 		return res, nil
 	}
-	body, err := s.cfg.stores().At(locator.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
+	body, err := sh.cfg.stores().At(locator.FileURL(gen.Upload.Name)).ReadBack(ctx, storage.Upload(gen.Upload), end)
 	if storage.KindOf(err) == storage.ErrNoUpload {
 		return &clusterpb.PieceResult{Idle: true}, nil // it was published, or removed, just now
 	}

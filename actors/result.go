@@ -31,8 +31,8 @@ const hashSize = 9
 // newNonce returns the nonce of a new transfer, which ends with the hash of its request. The hash
 // has a key, because everybody who may read the result can read its token, and the URL may contain
 // a password.
-func (s *System) newNonce(spec *request.Spec) string {
-	m := hmac.New(sha256.New, s.cfg.ResultKey)
+func (cr *creator) newNonce(spec *request.Spec) string {
+	m := hmac.New(sha256.New, cr.cfg.ResultKey)
 	m.Write([]byte(spec.Identity()))
 	return record.NewNonce() + base64.RawURLEncoding.EncodeToString(m.Sum(nil)[:hashSize])
 }
@@ -45,7 +45,7 @@ func requestHash(token string) string {
 
 // findResult completes a new transfer if the object at its destination is the result of an earlier one
 // with the same request.
-func (s *System) findResult(ctx context.Context, t *transfer.State, there storage.ObjectInfo) bool {
+func (cr *creator) findResult(ctx context.Context, t *transfer.State, there storage.ObjectInfo) bool {
 	hash := requestHash(t.Nonce)
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
 		return false
@@ -55,7 +55,7 @@ func (s *System) findResult(ctx context.Context, t *transfer.State, there storag
 		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
 		return true
 	}
-	c, err := s.compare(ctx, &t.Spec, asDestination(there), nil, current.Policy{Adopt: true})
+	c, err := cr.comparer.compare(ctx, &t.Spec, asDestination(there), nil, current.Policy{Adopt: true})
 	if err != nil || !c.Unchanged {
 		return false
 	}
@@ -67,18 +67,18 @@ func (s *System) findResult(ctx context.Context, t *transfer.State, there storag
 // what the source has now; nil if the content must be downloaded. With adopt, a destination without
 // a record is accepted as [current.Policy] says, and is recorded as a skipped transfer with the id
 // of the spec, so that later calls compare versions. The spec must come from request.Normalize.
-func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
-	if e := s.cfg.Access.Check(&spec); e != nil {
+func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
+	if e := cr.cfg.Access.Check(&spec); e != nil {
 		return nil, e
 	}
-	msg := s.newTransfer(spec, false)
+	msg := cr.newTransfer(spec, false)
 	t := &msg.State
-	t.Spec.Site = s.siteOf(ctx, &t.Spec)
-	there, exists := s.destination(ctx, &t.Spec)
+	t.Spec.Site = cr.siteOf(ctx, &t.Spec)
+	there, exists := cr.comparer.destination(ctx, &t.Spec)
 	if !exists {
 		return nil, nil
 	}
-	last, err := s.lastDownload(ctx, &t.Spec)
+	last, err := cr.lastDownload(ctx, &t.Spec)
 	if err != nil {
 		return nil, err
 	}
@@ -92,18 +92,18 @@ func (s *System) FindResult(ctx context.Context, spec request.Spec, adopt bool) 
 	if spec.BodySource != "" || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
 		return nil, nil
 	}
-	c, err := s.compare(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})
+	c, err := cr.comparer.compare(ctx, &t.Spec, there, remembered, current.Policy{Adopt: adopt})
 	if err != nil || !c.Unchanged {
 		return nil, err
 	}
 	if last != nil {
 		return last, nil
 	}
-	if err := sets.CheckNew(ctx, s.setRequests, &t.Spec); err != nil {
+	if err := sets.CheckNew(ctx, cr.setRequests, &t.Spec); err != nil {
 		return nil, err
 	}
 	t.FindResult(there, c.response, c.Source.Validator)
-	res, err := s.Request(ctx, msg)
+	res, err := cr.Request(ctx, msg)
 	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) || err == nil && !res.Created {
 		return nil, nil
 	} else if err != nil {
@@ -118,13 +118,13 @@ const lastDownloadsPage = 4
 
 // lastDownload returns the newest completed download to the destination of a spec that remembers a
 // version, or nil.
-func (s *System) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
+func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
 		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
 		Order: index.ByEnd, Descending: true, Limit: lastDownloadsPage,
 	}
 	for {
-		page, err := s.List(ctx, q)
+		page, err := cr.list(ctx, q)
 		if err != nil {
 			return nil, err
 		}
@@ -142,8 +142,8 @@ func (s *System) lastDownload(ctx context.Context, spec *request.Spec) (*record.
 
 // lastType returns the Content-Type of the last download of the same URL to the destination of a
 // spec, "" if none is known.
-func (s *System) lastType(ctx context.Context, spec *request.Spec) string {
-	last, err := s.lastDownload(ctx, spec)
+func (cr *creator) lastType(ctx context.Context, spec *request.Spec) string {
+	last, err := cr.lastDownload(ctx, spec)
 	if err != nil || last == nil || locator.RedactURL(last.State.Spec.Source) != locator.RedactURL(spec.Source) {
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,8 +20,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Requests for a transfer go to the node that has its shard. While a transfer moves, no node
-// answers for it for a moment: the router retries, so that callers do not notice.
+// router sends requests to the actors of this node and to the node that has a shard. While a shard
+// moves, no node responds for it for a moment: the router retries, so that callers do not notice.
+type router struct {
+	cfg     Config
+	actors  *actor.ActorSystem
+	records *record.Store
+	// slots is the actor that grants slots, registry the actor that runs the shards of this node.
+	slots, registry *actor.PID
+	// routes is nil until a topology is known.
+	routes atomic.Pointer[routes]
+	// owners has the owners of shards, nodes the leases of other nodes.
+	owners *ownership.Directory
+	nodes  *ownership.Nodes
+	// explain responds to an explainRequest for a transfer of this node.
+	explain func(ctx context.Context, id string) *message.Result
+	// closed is set when the node begins to stop, and ended is closed when all actors have ended.
+	closed atomic.Bool
+	ended  chan struct{}
+}
 
 // The backoff doubles from minBackoff to maxBackoff.
 const (
@@ -50,8 +68,8 @@ func (s *System) SetTopology(t Topology) {
 }
 
 // cordoned reports whether this node starts nothing new.
-func (s *System) cordoned() bool {
-	r := s.routes.Load()
+func (rt *router) cordoned() bool {
+	r := rt.routes.Load()
 	return r != nil && r.cordoned
 }
 
@@ -75,22 +93,22 @@ func (s *System) setRoutes(r *routes) {
 
 // owner returns the member that has the shard of a transfer, or an error that wraps
 // record.ErrNotHere.
-func (s *System) owner(id string) (Member, *errcode.Error) {
-	r, shard := s.routes.Load(), record.ShardOf(id)
+func (rt *router) owner(id string) (Member, *errcode.Error) {
+	r, shard := rt.routes.Load(), record.ShardOf(id)
 	if r == nil {
 		return Member{}, record.NotHere(id)
 	}
-	if s.cfg.Peers == nil {
+	if rt.cfg.Peers == nil {
 		return r.topology.Members[0], nil
 	}
-	owner := s.owners.Owner(shard)
+	owner := rt.owners.Owner(shard)
 	if owner == ownership.Nobody {
 		return freeFor(r, id)
 	}
 	// A member that is dead or unknown according to gossip may still answer.
 	m := r.topology.Member(owner.Node)
 	if m == nil || m.Incarnation != owner.Incarnation {
-		m = s.nodes.Member(owner)
+		m = rt.nodes.Member(owner)
 	}
 	if m == nil || m.Gone {
 		return Member{}, record.NotHere(id)
@@ -110,24 +128,24 @@ func freeFor(r *routes, id string) (Member, *errcode.Error) {
 
 // Request sends a request to the owner of a transfer. It retries requests that were not carried
 // out, and those that may be repeated, until RouteTimeout.
-func (s *System) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
-	retryCtx, cancel := context.WithTimeout(ctx, s.cfg.RouteTimeout)
+func (rt *router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
+	retryCtx, cancel := context.WithTimeout(ctx, rt.cfg.RouteTimeout)
 	defer cancel()
 	began, maybe := time.Now(), false
 	for pause := minBackoff; ; pause = min(2*pause, maxBackoff) {
-		res := s.requestOnce(retryCtx, msg)
+		res := rt.requestOnce(retryCtx, msg)
 		switch {
 		case res.Err == nil:
 			return res, nil
 		case maybe && deleted(msg, res.Err):
 			return &message.Result{Snapshot: &record.Snapshot{}}, nil
-		case s.mayRetry(msg, res.Err) && time.Since(began) >= recordFallbackDelay && isRead(msg):
-			return s.fromStore(ctx, msg.TransferID(), res.Err)
-		case ctx.Err() != nil || !s.mayRetry(msg, res.Err) || retry.Sleep(retryCtx, pause/2+time.Duration(float64(pause)*s.cfg.Random())) != nil:
+		case rt.mayRetry(msg, res.Err) && time.Since(began) >= recordFallbackDelay && isRead(msg):
+			return rt.fromStore(ctx, msg.TransferID(), res.Err)
+		case ctx.Err() != nil || !rt.mayRetry(msg, res.Err) || retry.Sleep(retryCtx, pause/2+time.Duration(float64(pause)*rt.cfg.Random())) != nil:
 			return nil, res.Err
 		}
 		maybe = maybe || !errors.Is(res.Err, record.ErrNotHere)
-		s.owners.Refresh()
+		rt.owners.Refresh()
 	}
 }
 
@@ -154,8 +172,8 @@ func isRead(msg message.ForTransfer) bool {
 }
 
 // fromStore returns a transfer as recorded, if no node answers for it.
-func (s *System) fromStore(ctx context.Context, id string, why *errcode.Error) (*message.Result, error) {
-	rec, err := s.records.Read(ctx, id)
+func (rt *router) fromStore(ctx context.Context, id string, why *errcode.Error) (*message.Result, error) {
+	rec, err := rt.records.Read(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -165,8 +183,8 @@ func (s *System) fromStore(ctx context.Context, id string, why *errcode.Error) (
 // mayRetry reports whether a request may be repeated after an error. If a command may have been
 // carried out, it is not repeated with an ETag, which would not match any more, or if it appends
 // headers, which would be there twice.
-func (s *System) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
-	if s.cfg.Peers == nil || s.closed.Load() {
+func (rt *router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
+	if rt.cfg.Peers == nil || rt.closed.Load() {
 		return false
 	}
 	if errors.Is(err, record.ErrNotHere) {
@@ -181,37 +199,37 @@ func (s *System) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 }
 
 // requestOnce sends a request without retries.
-func (s *System) requestOnce(ctx context.Context, msg message.ForTransfer) *message.Result {
-	to, err := s.owner(msg.TransferID())
+func (rt *router) requestOnce(ctx context.Context, msg message.ForTransfer) *message.Result {
+	to, err := rt.owner(msg.TransferID())
 	if err != nil {
 		return &message.Result{Err: err}
 	}
-	res := s.requestAt(ctx, to, msg)
+	res := rt.requestAt(ctx, to, msg)
 	if res.Holder == "" || res.Holder == to.Name {
 		return res
 	}
 	// The other node has newer information about the owner.
-	s.owners.Refresh()
-	if holder, err := s.memberNamed(res.Holder); err == nil {
-		return s.requestAt(ctx, holder, msg)
+	rt.owners.Refresh()
+	if holder, err := rt.memberNamed(res.Holder); err == nil {
+		return rt.requestAt(ctx, holder, msg)
 	}
 	return res
 }
 
 // requestAt sends a request to one node.
-func (s *System) requestAt(ctx context.Context, to Member, msg message.ForTransfer) *message.Result {
-	if to.Name != s.cfg.Node {
-		return s.remote(ctx, to, msg)
+func (rt *router) requestAt(ctx context.Context, to Member, msg message.ForTransfer) *message.Result {
+	if to.Name != rt.cfg.Node {
+		return rt.remote(ctx, to, msg)
 	}
 	if e, ok := msg.(*explainRequest); ok {
-		return s.explainHere(ctx, e.id)
+		return rt.explain(ctx, e.id)
 	}
-	return s.local(ctx, msg)
+	return rt.local(ctx, msg)
 }
 
 // local sends a request to this node's registry.
-func (s *System) local(ctx context.Context, msg message.ForTransfer) *message.Result {
-	res, err := askFor[*message.Result](ctx, s, s.registry, msg)
+func (rt *router) local(ctx context.Context, msg message.ForTransfer) *message.Result {
+	res, err := askFor[*message.Result](ctx, rt, rt.registry, msg)
 	if err != nil {
 		return &message.Result{Err: record.AsError(err)}
 	}
@@ -219,12 +237,12 @@ func (s *System) local(ctx context.Context, msg message.ForTransfer) *message.Re
 }
 
 // askFor is ask for an answer of one type.
-func askFor[R any](ctx context.Context, s *System, to *actor.PID, msg any) (R, error) {
-	return message.AnswerAs[R](s.ask(ctx, to, msg))
+func askFor[R any](ctx context.Context, rt *router, to *actor.PID, msg any) (R, error) {
+	return message.AnswerAs[R](rt.ask(ctx, to, msg))
 }
 
 // remote sends a request to another node.
-func (s *System) remote(ctx context.Context, to Member, msg message.ForTransfer) *message.Result {
+func (rt *router) remote(ctx context.Context, to Member, msg message.ForTransfer) *message.Result {
 	var res clusterpb.Result
 	var err error
 	if isRead(msg) {
@@ -239,24 +257,24 @@ func (s *System) remote(ctx context.Context, to Member, msg message.ForTransfer)
 		if msg.State.Spec.HasAccount() {
 			kind = kindCreateWithAccount
 		}
-		if call.Transfer, err = record.EncodeNew(&msg.State, s.cfg.Sealer); err == nil {
-			err = s.call(ctx, to, kind, call, &res)
+		if call.Transfer, err = record.EncodeNew(&msg.State, rt.cfg.Sealer); err == nil {
+			err = rt.call(ctx, to, kind, call, &res)
 		}
 	case *message.Command:
 		var call *clusterpb.CommandCall
-		if call, err = record.EncodeCommand(msg.ID, msg.ETag, msg.Event, s.cfg.Sealer); err == nil {
-			err = s.call(ctx, to, kindCommand, call, &res)
+		if call, err = record.EncodeCommand(msg.ID, msg.ETag, msg.Event, rt.cfg.Sealer); err == nil {
+			err = rt.call(ctx, to, kindCommand, call, &res)
 		}
 	case *message.Get:
-		err = s.call(ctx, to, kindGet, &clusterpb.GetCall{Id: msg.ID, Attached: msg.Attached}, &res)
+		err = rt.call(ctx, to, kindGet, &clusterpb.GetCall{Id: msg.ID, Attached: msg.Attached}, &res)
 	case *explainRequest:
-		err = s.call(ctx, to, kindExplain, &clusterpb.ExplainCall{Id: msg.id}, &res)
+		err = rt.call(ctx, to, kindExplain, &clusterpb.ExplainCall{Id: msg.id}, &res)
 	case *message.TurnRequest:
-		err = s.call(ctx, to, kindTurn, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
+		err = rt.call(ctx, to, kindTurn, &clusterpb.TurnCall{Id: msg.ID, Group: msg.Group, Granted: msg.Granted}, &res)
 	case *message.EntityRequest:
 		var res clusterpb.EntityResult
 		call := &clusterpb.EntityCall{Kind: string(msg.At.Kind), Id: msg.At.ID, Op: msg.Op, Body: msg.Body}
-		if err = s.call(ctx, to, kindEntity, call, &res); err == nil {
+		if err = rt.call(ctx, to, kindEntity, call, &res); err == nil {
 			return entityResult(&res)
 		}
 	default:
@@ -265,14 +283,14 @@ func (s *System) remote(ctx context.Context, to Member, msg message.ForTransfer)
 	if err != nil {
 		return &message.Result{Err: peerError(msg.TransferID(), to.Name, err)}
 	}
-	return resultFrom(&res, s.cfg.Sealer)
+	return resultFrom(&res, rt.cfg.Sealer)
 }
 
 // call makes one call with CallTimeout, so that there is time to ask another node afterwards.
-func (s *System) call(ctx context.Context, to Member, kind string, req, res proto.Message) error {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.CallTimeout)
+func (rt *router) call(ctx context.Context, to Member, kind string, req, res proto.Message) error {
+	ctx, cancel := context.WithTimeout(ctx, rt.cfg.CallTimeout)
 	defer cancel()
-	return callPeer(ctx, s.cfg.Peers, to, kind, req, res)
+	return callPeer(ctx, rt.cfg.Peers, to, kind, req, res)
 }
 
 // peerError converts the error of a call.
@@ -285,4 +303,17 @@ func peerError(id, node string, err error) *errcode.Error {
 	}
 	e.Message = "its node " + node + " gave no answer; whether the request was carried out is not known, read it again"
 	return e
+}
+
+// Get returns a transfer as it is now.
+func (rt *router) Get(ctx context.Context, id string) (*record.Snapshot, error) {
+	return rt.get(ctx, &message.Get{ID: id})
+}
+
+func (rt *router) get(ctx context.Context, msg *message.Get) (*record.Snapshot, error) {
+	res, err := rt.Request(ctx, msg)
+	if err != nil {
+		return nil, err
+	}
+	return res.Snapshot, nil
 }

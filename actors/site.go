@@ -13,23 +13,23 @@ import (
 
 // siteOf returns the S3 server of a new transfer. An existing transfer stays at its server, unless
 // the settings name another one.
-func (s *System) siteOf(ctx context.Context, spec *request.Spec) string {
-	site := s.cfg.stores().For(ctx).SiteOf(spec)
+func (cr *creator) siteOf(ctx context.Context, spec *request.Spec) string {
+	site := cr.cfg.stores().For(ctx).SiteOf(spec)
 	if site == "" {
 		return ""
 	}
-	if snap, err := s.Get(ctx, spec.ID); err == nil && !places.IsOtherServer(snap.State.Spec.Site, site) {
+	if snap, err := cr.Get(ctx, spec.ID); err == nil && !places.IsOtherServer(snap.State.Spec.Site, site) {
 		return cmp.Or(snap.State.Spec.Site, site)
 	}
 	return site
 }
 
 // newTransfer returns the request that creates a transfer.
-func (s *System) newTransfer(spec request.Spec, start bool) *message.Create {
+func (cr *creator) newTransfer(spec request.Spec, start bool) *message.Create {
 	now := time.Now().UTC()
 	msg := &message.Create{ID: spec.ID}
 	t := &msg.State
-	t.Spec, t.Nonce, t.Phase, t.Created, t.Updated = spec, s.newNonce(&spec), transfer.PhaseIdle, now, now
+	t.Spec, t.Nonce, t.Phase, t.Created, t.Updated = spec, cr.newNonce(&spec), transfer.PhaseIdle, now, now
 	if start {
 		t.Phase, t.Queued = transfer.PhaseQueued, now
 	}

@@ -71,20 +71,20 @@ func sum(results []*clusterpb.StatusResult) Summary {
 }
 
 // statusOf returns the numbers of a node.
-func (s *System) statusOf(ctx context.Context, m Member) (*clusterpb.StatusResult, error) {
-	if m.Name == s.cfg.Node {
-		return s.statusHere(ctx)
+func (na *nodeAdmin) statusOf(ctx context.Context, m Member) (*clusterpb.StatusResult, error) {
+	if m.Name == na.cfg.Node {
+		return na.statusHere(ctx)
 	}
 	res := &clusterpb.StatusResult{}
-	return res, s.call(ctx, m, kindStatus, &clusterpb.StatusCall{}, res)
+	return res, na.call(ctx, m, kindStatus, &clusterpb.StatusCall{}, res)
 }
 
-func (s *System) statusHere(ctx context.Context) (*clusterpb.StatusResult, error) {
-	res, err := askFor[*clusterpb.StatusResult](ctx, s, s.registry, &shard.Status{})
+func (na *nodeAdmin) statusHere(ctx context.Context) (*clusterpb.StatusResult, error) {
+	res, err := askFor[*clusterpb.StatusResult](ctx, na.router, na.registry, &shard.Status{})
 	if err != nil {
 		return nil, err
 	}
-	res.Received, res.Sent = s.throughput.received.perSecond(), s.throughput.sent.perSecond()
+	res.Received, res.Sent = na.throughput.received.perSecond(), na.throughput.sent.perSecond()
 	return res, nil
 }
 

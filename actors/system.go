@@ -3,10 +3,8 @@ package actors
 import (
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,7 +24,6 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 )
 
 // The actor registry has 1024 maps; with the library's default of 32 parts each they would
@@ -36,42 +33,24 @@ func init() { cmap.SHARD_COUNT = 1 }
 // System is the supervision tree of one node. Its methods are safe for
 // concurrent use; their errors are *errcode.Error.
 type System struct {
+	*router
+	*creator
 	*setRequests
-	cfg    Config
-	actors *actor.ActorSystem
-	// pool runs the shards, their actors and their work.
-	pool *owner.Pool
-	// slots is the actor that grants slots, registry the one that runs the shards of this node.
-	slots, registry *actor.PID
-	records         *record.Store
-	// hub delivers changes of transfers to watchers.
-	hub *watch.Hub
-	// holder is the actor that renews the lease of this node, lease its configuration.
-	holder *actor.PID
-	lease  ownership.LeaseConfig
-	// routes has the owners of transfers; nil until a topology is known.
-	routes atomic.Pointer[routes]
-	// owners has the owners of shards, nodes the leases of other nodes.
-	owners *ownership.Directory
-	nodes  *ownership.Nodes
-	// readers connects readers with downloads that run here.
-	readers *fetch.Readers
-	// sharing makes transfers of the same URL fetch it only once.
-	sharing *watch.Sharing
+	*nodeAdmin
+	*balancer
+	comparer *comparer
+	sharer   *sharer
+	links    *linkKeeper
 	// lists lists what all nodes have.
 	lists *lister
-	// spool stores content for uploads.
-	spool  *places.Spool
+	// hub delivers changes of transfers to watchers.
+	hub *watch.Hub
+	// pool runs the shards, their actors and their work.
+	pool   *owner.Pool
+	lease  ownership.LeaseConfig
 	failed chan error
-	// throughput measures the throughput of this node.
-	throughput *throughputMeter
 	// closing makes a second Stop harmless, which would panic in the library.
 	closing sync.Once
-	closed  atomic.Bool
-	// ended is closed when all actors have ended.
-	ended chan struct{}
-	// endLinks stops keepLinks.
-	endLinks func()
 }
 
 // Start starts the actors and returns once the node has its lease. The store must have passed its
@@ -88,7 +67,7 @@ func Start(ctx context.Context, cfg Config) (*System, error) {
 	if err := s.spawn(); err != nil {
 		return nil, err
 	}
-	s.keepLinks()
+	s.links.keepLinks()
 	if err := s.await(ctx, s.holder, &ownership.AwaitLease{}); err != nil {
 		s.shutdown()
 		return nil, err
@@ -110,7 +89,11 @@ func (s *System) AwaitLoaded(ctx context.Context) error {
 }
 
 func newSystem(cfg Config) *System {
-	s := &System{failed: make(chan error, 1), ended: make(chan struct{}), endLinks: func() {}, throughput: &throughputMeter{Meter: cfg.Meter}}
+	rt := &router{owners: &ownership.Directory{}, ended: make(chan struct{})}
+	s := &System{router: rt, failed: make(chan error, 1), sharer: &sharer{router: rt, readers: &fetch.Readers{}}}
+	s.nodeAdmin = &nodeAdmin{router: rt, throughput: &throughputMeter{Meter: cfg.Meter}}
+	s.links = &linkKeeper{router: rt, fail: s.fail, endLinks: func() {}}
+	rt.explain = s.explainHere
 	cfg.Meter, s.pool = s.throughput, &owner.Pool{}
 	s.actors = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 		return slog.New(atLeast{slog.LevelWarn, cfg.Logger.Handler()}).With(slog.String("component", "actor"))
@@ -135,11 +118,12 @@ func newSystem(cfg Config) *System {
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.hub = watch.New(s.watching(cfg))
 	s.setRequests = sets.NewRequests(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
-	s.spool = &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
-	s.cfg, s.owners, s.readers = cfg, &ownership.Directory{}, &fetch.Readers{}
+	spool := &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
+	s.cfg, s.comparer, s.balancer = cfg, &comparer{cfg.stores()}, &balancer{rt, guard}
+	s.creator = &creator{router: rt, setRequests: s.setRequests, spool: spool, comparer: s.comparer, list: s.List}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
 	s.lists = newLister(s.listsConfig())
-	s.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.askLeader, Read: s.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
+	s.sharer.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.sharer.askLeader, Read: s.sharer.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})
 	return s
 }
 
@@ -189,7 +173,7 @@ func (s *System) Stop(ctx context.Context) error {
 	s.closed.Store(true)
 	_, err := s.ask(ctx, s.registry, &message.StopAll{})
 	if err == nil {
-		s.releaseLinks(ctx)
+		s.links.releaseLinks(ctx)
 		_, err = s.ask(ctx, s.holder, &ownership.ReleaseLease{})
 	}
 	s.shutdown()
@@ -204,7 +188,7 @@ const flushTimeout = time.Second
 func (s *System) flushSummaries(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	if summaries, err := askFor[*index.Summaries](ctx, s, s.registry, &shard.FindSummaries{}); err == nil {
+	if summaries, err := askFor[*index.Summaries](ctx, s.router, s.registry, &shard.FindSummaries{}); err == nil {
 		summaries.Flush(ctx)
 	}
 }
@@ -214,7 +198,7 @@ func (s *System) shutdown() {
 	s.closing.Do(func() {
 		s.closed.Store(true)
 		s.hub.Close()
-		s.endLinks()
+		s.links.endLinks()
 		for _, pid := range []*actor.PID{s.holder, s.registry, s.slots} {
 			_ = s.actors.Root.StopFuture(pid).Wait()
 		}
@@ -222,106 +206,6 @@ func (s *System) shutdown() {
 		s.actors.Shutdown()
 		s.pool.Close()
 	})
-}
-
-// Create records a new transfer and starts it, if start says so. The spec must
-// come from request.Normalize. An id that exists with the same spec answers
-// with that transfer; created tells which it was.
-func (s *System) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
-	return s.create(ctx, spec, start, false)
-}
-
-// Replace is Create where a download that exists, and does not run, takes over
-// what is asked for.
-func (s *System) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
-	snap, _, err := s.create(ctx, spec, start, true)
-	return snap, err
-}
-
-func (s *System) create(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
-	if e := s.cfg.Access.Check(&spec); e != nil {
-		return nil, false, e
-	}
-	check := s.checkDownload
-	if spec.Direction == request.Upload {
-		check = s.checkUpload
-	}
-	msg := s.newTransfer(spec, start)
-	msg.Replace = replace
-	msg.State.Spec.Site = s.siteOf(ctx, &msg.State.Spec)
-	if err := check(ctx, &msg.State); err != nil {
-		return nil, false, err
-	}
-	res, err := s.Request(ctx, msg)
-	if err != nil {
-		return nil, false, err
-	}
-	if !res.Created {
-		err = sets.Rejoin(ctx, s.setRequests, &res.Snapshot.State)
-	}
-	return res.Snapshot, res.Created, err
-}
-
-func (s *System) checkDownload(ctx context.Context, t *transfer.State) error {
-	spec := &t.Spec
-	if s.cfg.stores().At(spec.Destination) == nil {
-		return &errcode.Error{
-			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination) + ":// destinations",
-		}
-	}
-	if err := s.spool.PinBody(ctx, spec); err != nil {
-		return err
-	}
-	if err := s.spool.CheckStored(ctx, spec); err != nil {
-		return err
-	}
-	if err := sets.CheckNew(ctx, s.setRequests, spec); err != nil {
-		return err
-	}
-	if spec.IfExists == request.IfExistsFail && !spec.ContinuesDestination() {
-		return s.checkFree(ctx, t)
-	}
-	return nil
-}
-
-func (s *System) checkUpload(ctx context.Context, t *transfer.State) error {
-	if err := s.spool.CheckUpload(ctx, &t.Spec); err != nil {
-		return err
-	}
-	return sets.CheckNew(ctx, s.setRequests, &t.Spec)
-}
-
-// Spool keeps content that is to be sent, and returns its URL and its length in bytes. A
-// transfer that names it as its source and says that it was spooled removes it when it has
-// completed or was canceled, else with itself. See [places.Spool.Keep].
-func (s *System) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
-	return s.spool.Keep(ctx, r)
-}
-
-// checkFree refuses a destination that exists, unless the transfer does too: then it may well be
-// its own result. A new transfer is completed by the result of the same request.
-func (s *System) checkFree(ctx context.Context, t *transfer.State) error {
-	spec := &t.Spec
-	there, err := s.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
-	if places.IsFree(err) {
-		return nil
-	}
-	// Looked for last: it may have been created, and ended, a moment ago.
-	if _, missing := s.Get(ctx, spec.ID); missing == nil {
-		return nil
-	}
-	if err != nil {
-		e := record.AsError(err)
-		e.Field = "destination.url"
-		return e
-	}
-	if s.findResult(ctx, t, there) {
-		return nil
-	}
-	return &errcode.Error{
-		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
-		Message: "the destination exists; choose another, or say what to do with if_exists",
-	}
 }
 
 // Command applies one of the command events. With an etag, it is refused unless
@@ -338,19 +222,6 @@ func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag
 		}
 	}
 	res, err := s.Request(ctx, &message.Command{ID: id, Event: ev, ETag: etag})
-	if err != nil {
-		return nil, err
-	}
-	return res.Snapshot, nil
-}
-
-// Get returns a transfer as it is now.
-func (s *System) Get(ctx context.Context, id string) (*record.Snapshot, error) {
-	return s.get(ctx, &message.Get{ID: id})
-}
-
-func (s *System) get(ctx context.Context, msg *message.Get) (*record.Snapshot, error) {
-	res, err := s.Request(ctx, msg)
 	if err != nil {
 		return nil, err
 	}

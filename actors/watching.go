@@ -39,7 +39,7 @@ func (s *System) watching(cfg Config) watch.Config {
 		GetUnlessQueued: func(ctx context.Context, id string) (*record.Snapshot, error) {
 			return s.get(ctx, &message.Get{ID: id, Attached: true, SkipQueued: true})
 		},
-		List: s.pages, Sealer: cfg.Sealer, Piece: s.piece,
+		List: s.pages, Sealer: cfg.Sealer, Piece: s.sharer.piece,
 		Destination: func(ctx context.Context, spec *request.Spec) (storage.ObjectStore, string) {
 			return cfg.stores().For(ctx).Of(spec, spec.Destination), places.Name(spec.Destination)
 		},

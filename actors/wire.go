@@ -34,14 +34,14 @@ func resultFrom(w *clusterpb.Result, sealer record.Sealer) *message.Result {
 	return out
 }
 
-func (s *System) serveEntity(ctx context.Context, c *clusterpb.EntityCall) (*clusterpb.EntityResult, error) {
+func (rt *router) serveEntity(ctx context.Context, c *clusterpb.EntityCall) (*clusterpb.EntityResult, error) {
 	at := record.Address{Kind: record.Kind(c.GetKind()), ID: c.GetId()}
 	switch at.Kind {
 	case record.KindCompletion, record.KindGroup, record.KindTask, record.KindSync, record.KindBatch:
 	default:
 		return nil, errors.New("this version does not know entities of the kind " + c.GetKind())
 	}
-	res := s.local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody()})
+	res := rt.local(ctx, &message.EntityRequest{At: at, Op: c.GetOp(), Body: c.GetBody()})
 	out := &clusterpb.EntityResult{Body: res.Body, Holder: res.Holder}
 	if res.Err != nil {
 		out.Error, out.Elsewhere = record.EncodeError(res.Err), errors.Is(res.Err, record.ErrNotHere)

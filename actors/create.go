@@ -1,0 +1,122 @@
+package actors
+
+import (
+	"context"
+	"io"
+
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// creator checks new transfers and sends them to their owners.
+type creator struct {
+	*router
+	setRequests *setRequests
+	spool       *places.Spool
+	comparer    *comparer
+	list        func(context.Context, Query) (Page, error)
+}
+
+// Create records a new transfer and starts it, if start says so. The spec must
+// come from request.Normalize. An id that exists with the same spec answers
+// with that transfer; created tells which it was.
+func (cr *creator) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
+	return cr.create(ctx, spec, start, false)
+}
+
+// Replace is Create where a download that exists, and does not run, takes over
+// what is asked for.
+func (cr *creator) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
+	snap, _, err := cr.create(ctx, spec, start, true)
+	return snap, err
+}
+
+func (cr *creator) create(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
+	if e := cr.cfg.Access.Check(&spec); e != nil {
+		return nil, false, e
+	}
+	check := cr.checkDownload
+	if spec.Direction == request.Upload {
+		check = cr.checkUpload
+	}
+	msg := cr.newTransfer(spec, start)
+	msg.Replace = replace
+	msg.State.Spec.Site = cr.siteOf(ctx, &msg.State.Spec)
+	if err := check(ctx, &msg.State); err != nil {
+		return nil, false, err
+	}
+	res, err := cr.Request(ctx, msg)
+	if err != nil {
+		return nil, false, err
+	}
+	if !res.Created {
+		err = sets.Rejoin(ctx, cr.setRequests, &res.Snapshot.State)
+	}
+	return res.Snapshot, res.Created, err
+}
+
+func (cr *creator) checkDownload(ctx context.Context, t *transfer.State) error {
+	spec := &t.Spec
+	if cr.cfg.stores().At(spec.Destination) == nil {
+		return &errcode.Error{
+			Code: errcode.URLScheme, Field: "destination.url", Message: "this node has no store for " + places.Scheme(spec.Destination) + ":// destinations",
+		}
+	}
+	if err := cr.spool.PinBody(ctx, spec); err != nil {
+		return err
+	}
+	if err := cr.spool.CheckStored(ctx, spec); err != nil {
+		return err
+	}
+	if err := sets.CheckNew(ctx, cr.setRequests, spec); err != nil {
+		return err
+	}
+	if spec.IfExists == request.IfExistsFail && !spec.ContinuesDestination() {
+		return cr.checkFree(ctx, t)
+	}
+	return nil
+}
+
+func (cr *creator) checkUpload(ctx context.Context, t *transfer.State) error {
+	if err := cr.spool.CheckUpload(ctx, &t.Spec); err != nil {
+		return err
+	}
+	return sets.CheckNew(ctx, cr.setRequests, &t.Spec)
+}
+
+// Spool keeps content that is to be sent, and returns its URL and its length in bytes. A
+// transfer that names it as its source and says that it was spooled removes it when it has
+// completed or was canceled, else with itself. See [places.Spool.Keep].
+func (cr *creator) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
+	return cr.spool.Keep(ctx, r)
+}
+
+// checkFree refuses a destination that exists, unless the transfer does too: then it may well be
+// its own result. A new transfer is completed by the result of the same request.
+func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
+	spec := &t.Spec
+	there, err := cr.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
+	if places.IsFree(err) {
+		return nil
+	}
+	// Looked for last: it may have been created, and ended, a moment ago.
+	if _, missing := cr.Get(ctx, spec.ID); missing == nil {
+		return nil
+	}
+	if err != nil {
+		e := record.AsError(err)
+		e.Field = "destination.url"
+		return e
+	}
+	if cr.findResult(ctx, t, there) {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
+		Message: "the destination exists; choose another, or say what to do with if_exists",
+	}
+}
