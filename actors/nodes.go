@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/internal/ownership"

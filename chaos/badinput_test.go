@@ -195,7 +195,7 @@ func badDestinations() []badInput {
 	}
 	add("path.escape", "", "/../../etc/cron.d/x", "/a/../../b", `/..\..\x`)
 	add("path.invalid", "", "/a\nb", "/\x1b[31m", "/\u202etxt.exe")
-	add("dest.invalid", "usage.invalid", "ftp://127.0.0.1:9/f", "http://127.0.0.1:9/f", "gs://b/k")
+	add("dest.invalid", "usage.invalid", "gopher://127.0.0.1:9/f", "gs://b/k")
 	for _, dest := range []string{`C:\x`, `\\srv\s`, "f", "etc/x"} {
 		rows = append(rows, badInput{name: "to " + dest, dest: dest, only: "api", code: "dest.invalid"})
 	}

@@ -95,7 +95,7 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 // all run on the node that is killed at half.
 func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	t.Parallel()
-	const size = 72 * mib
+	const size, crawl = 72 * mib, mib / 4
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	c, _ := threeNodes(ctx, t)
@@ -125,7 +125,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	victim := c.Nodes()[1]
 	for _, at := range all {
 		want := &pb.Transfer{
-			Source: &pb.Endpoint{Url: at.source}, Destination: &pb.Endpoint{}, LimitRate: rate, Connections: 2,
+			Source: &pb.Endpoint{Url: at.source}, Destination: &pb.Endpoint{}, LimitRate: crawl, Connections: 2,
 			Headers: []*pb.Header{{Name: "Authorization", Value: "Basic " + base64.StdEncoding.EncodeToString([]byte("bob:sesame"))}},
 			Network: &pb.Network{HostKey: ssh.FingerprintSHA256(at.key)},
 		}
@@ -134,14 +134,32 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 		}
 		ids[at.name] = createOn(ctx, t, c, victim, at.name, at.dest, want)
 	}
+	limit := func(name string, rate int64) {
+		if _, err := c.Nodes()[0].Client.Update(ctx, &pb.UpdateTransferRequest{Id: ids[name], LimitRate: &rate}); err != nil {
+			t.Fatalf("%s: %v\n%s", name, err, c.Tails())
+		}
+	}
+	// Each transfer crawls once it is at half, so that none ends while another lags.
+	fast := map[string]*atomic.Int64{}
 	for _, at := range all {
-		for at.moved.Load() < size/2 {
-			if err := nodes.Idle(ctx, nodes.Glance); err != nil {
-				t.Fatalf("%s: %v\n%s", at.name, err, c.Tails())
+		limit(at.name, rate)
+		fast[at.name] = at.moved
+	}
+	for len(fast) > 0 {
+		for name, moved := range fast {
+			if moved.Load() >= size/2 {
+				limit(name, crawl)
+				delete(fast, name)
 			}
+		}
+		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
+			t.Fatalf("%v\n%s", err, c.Tails())
 		}
 	}
 	victim.Kill()
+	for _, at := range all {
+		limit(at.name, 0)
+	}
 	for _, at := range all {
 		completedElsewhere(ctx, t, c, ids[at.name], victim)
 		if got, err := os.ReadFile(filepath.Join(at.folder, ids[at.name])); err != nil || !bytes.Equal(got, content) {

@@ -2,6 +2,7 @@ package network
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"testing"
@@ -32,7 +33,7 @@ func TestReadAheadDeliversEveryByteBeforeTheError(t *testing.T) {
 		var ahead readAhead
 		got := bytes.NewBuffer(make([]byte, 0, 2<<20))
 		_, err := got.ReadFrom(readerFunc(func(p []byte) (int, error) { return ahead.read(conn, limit(p)) }))
-		if err != iotest.ErrTimeout || !bytes.Equal(got.Bytes(), want) || ahead.buffer != nil {
+		if !errors.Is(err, iotest.ErrTimeout) || !bytes.Equal(got.Bytes(), want) || ahead.buffer != nil {
 			t.Fatalf("seed %d: %d bytes, %v", seed, got.Len(), err)
 		}
 	}

@@ -105,7 +105,7 @@ func TestBadInput(t *testing.T) {
 		{"scheme", "CreateTransfer", strings.Replace(with(`"id":"x"`), "https:", "gopher:", 1), errcode.URLScheme, "transfer.source.url"},
 		{"userinfo", "CreateTransfer", strings.Replace(with(`"id":"x"`), "example.com", "u:CANARY@example.com", 1), errcode.URLUserinfo, "transfer.source.url"},
 		{"mirror", "CreateTransfer", with(`"mirrors":[{"url":"gopher://CANARY/"}]`), errcode.URLScheme, "transfer.mirrors.url"},
-		{"update url", "UpdateTransfer", `{"id":"t1","url":"file:///CANARY"}`, errcode.URLScheme, "url"},
+		{"update url", "UpdateTransfer", `{"id":"t1","url":"gopher://127.0.0.1:9/CANARY"}`, errcode.URLScheme, "url"},
 		{"escape", "CreateTransfer", strings.Replace(with(`"id":"x"`), "/srv/f", "/srv/../../CANARY", 1), errcode.PathEscape, "transfer.destination.url"},
 
 		// What this version does not do.

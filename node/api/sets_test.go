@@ -212,7 +212,8 @@ func TestSubmitTemplate(t *testing.T) {
 		`{"completionGroup":{"id":"c1","submit":{"transfer":{"source":{"url":"https://mirror.example/{name}?sig=CANARY"},`+
 			`"destination":{"url":"s3://archive/{group}/{name}"},"headers":[{"name":"X","value":"CANARY"}],"labels":{"from":"{id}"}}}}}`)
 	if status != http.StatusOK || strings.Contains(body, "CANARY") ||
-		!strings.Contains(body, `"source":{"url":"https://mirror.example/{name}"},"destination":{"url":"s3://archive/{group}/{name}"}`) {
+		!strings.Contains(body, `"source":{"url":"https://mirror.example/{name}"`) ||
+		!strings.Contains(body, `"destination":{"url":"s3://archive/{group}/{name}"`) {
 		t.Fatalf("%d %s", status, body)
 	}
 	spec := a.sets.completions["c1"].State.Spec.Task.Template

@@ -1,4 +1,4 @@
-// The form for new downloads.
+// New downloads.
 
 import { Failure, call } from './api.js';
 import { field } from './dialog.js';
@@ -49,9 +49,8 @@ const lines = (text) => text.split('\n').map((line) => line.trim()).filter(Boole
 function wanted(url, form, single) {
   const place = form.destination.value.trim();
   const name = fileName(url) || 'index.html';
-  const segment = /^s3:/i.test(place) ? name : encodeURIComponent(name); // keys are literal
   const t = {
-    source: { url }, destination: { url: place.endsWith('/') || !single ? `${place.replace(/\/?$/, '/')}${segment}` : place },
+    source: { url }, destination: { url: place.endsWith('/') || !single ? place.replace(/\/?$/, '/') + (/^s3:/i.test(place) ? name : encodeURIComponent(name)) : place },
     group: form.group.value.trim(), completionGroup: form.completionGroup.value.trim(), priority: form.priority.value,
     limitRate: String(Math.round(form.limitRate.value * 2 ** 20)), ifExists: form.overwrite.checked ? 'OVERWRITE' : 'FAIL',
     headers: lines(form.headers.value).map((line) => ({ name: line.split(':')[0].trim(), value: line.slice(line.indexOf(':') + 1).trim() })),
@@ -82,7 +81,7 @@ async function submit(page, form) {
     location.hash = urls.length === 1 ? `#/transfers/${encodeURIComponent(created.id)}` : '#/transfers';
     return;
   }
-  // What was taken goes from the form, so that it is not added twice.
+  // Remove accepted URLs.
   form.urls.value = refused.join('\n');
   if (refused.length < urls.length) page.problem.message = `${count(urls.length - refused.length, 'download was', 'downloads were')} added. ${page.problem.message}`;
   page.draw();

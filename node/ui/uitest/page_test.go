@@ -156,7 +156,7 @@ func TestHostileNames(t *testing.T) {
 	const markup = `<img src=x onerror=alert(1)>`
 	s := newServer(t, "n1")
 	s.idle(t, "markup", "http://127.0.0.1:1/"+url.PathEscape(markup), markup)
-	s.idle(t, "turned", "http://127.0.0.1:1/x", "\u202egnp.exe")
+	s.idle(t, "turned", "http://127.0.0.1:1/"+url.PathEscape("\u202egnp.exe"), url.PathEscape("\u202egnp.exe"))
 	s.idle(t, "long", "http://127.0.0.1:1/x", strings.Repeat("W", 250))
 	if _, err := s.Cancel(t.Context(), "long", markup+strings.Repeat("endless", 100)); err != nil {
 		t.Fatal(err)

@@ -41,8 +41,11 @@ func (p Place) testLister(t *testing.T) {
 		}
 	}
 
-	lister := p.Backend.(backend.Lister)
-	for range lister.List(t.Context(), p.at("list/"), backend.ListOptions{Recursive: true}) {
+	entries := p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), backend.ListOptions{Recursive: true})
+	for _, err := range entries {
+		if err != nil {
+			t.Error(err)
+		}
 		break // the backend must remain usable
 	}
 	p.stat(t, "list/B")

@@ -195,9 +195,12 @@ func (p Place) testCutWrites(t *testing.T) {
 		if e != nil {
 			failures++
 		}
-		// A lost session costs one attempt.
-		for retries := 0; e != nil && retries < 3; retries++ {
-			e = s.attempt(t.Context())
+		// A lost session costs one attempt. A server is unavailable while it still locks the file
+		// for the request that was cut.
+		for retries, deadline := 0, time.Now().Add(time.Minute); e != nil && retries < 3; {
+			if e = s.attempt(t.Context()); e == nil || e.Code != errcode.StatusRetry || time.Now().After(deadline) {
+				retries++
+			}
 		}
 		if e != nil {
 			t.Fatalf("cut after %d bytes: resuming fails: %v", budget, e)
