@@ -31,6 +31,7 @@ the same command, run again after any crash, goes on where it was.`,
 		Example: `  godwit get https://example.com/big.iso
   godwit get https://example.com/big.iso s3://bucket/big.iso
   godwit put big.iso https://example.com/uploads/big.iso
+  godwit sync s3://bucket/2026/ /srv/data/
   godwit serve --file-root /srv/files
   godwit transfer ls --server http://127.0.0.1:7480`,
 		SilenceErrors:     true,
@@ -74,12 +75,15 @@ the same command, run again after any crash, goes on where it was.`,
 	case len(a.Args) > 0 && a.Args[0] == "put":
 		root.AddCommand(create.NewPut(a))
 		return root
+	case len(a.Args) > 0 && a.Args[0] == "sync":
+		root.AddCommand(create.NewSync(a))
+		return root
 	case len(a.Args) > 0 && a.Args[0] == "ls":
 		root.AddCommand(create.NewLs(a))
 		return root
 	}
 	root.AddCommand(
-		create.NewGet(a), create.NewPut(a), create.NewCopy(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
+		create.NewGet(a), create.NewPut(a), create.NewCopy(a), create.NewSync(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)

@@ -92,7 +92,8 @@ A command failed, not a transfer. The API never answers with these.
 | ` + "`file.exists`" + ` | a file that the command would make is there already | 5 |
 | ` + "`file.unwritable`" + ` | a file that the command would make cannot be written | 1 |
 | ` + "`client.invalid`" + ` | a server's URL or the token cannot be used | 2 |
-| ` + "`transfer.some_failed`" + ` | some transfers of a batch, a watch or a completion group have no result, or the group failed | 7 |
+| ` + "`transfer.some_failed`" + ` | some transfers of a batch, a watch or a completion group have no result, the group failed, or a sync is incomplete | 7 |
+| ` + "`sync.needs_approval`" + ` | the deletions of a sync wait for ` + "`godwit sync approve`" + ` | 5 |
 | ` + "`transfer.canceled`" + ` | the transfer waited for was canceled | 1 |
 | ` + "`wait.timeout`" + ` | the time to wait was over | 10 |
 | ` + "`wait.interrupted`" + `, ` + "`client.interrupted`" + ` | the command was interrupted | 130 |

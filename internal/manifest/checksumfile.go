@@ -75,6 +75,25 @@ func (f ChecksumFile) add(sum content.Checksum, name string) {
 	f.byName[key] = append(f.byName[key], checksumLine{sum, name})
 }
 
+// ByPath returns the strongest checksum of each path. It fails with checksum.mismatch if two lines
+// contradict each other.
+func (f ChecksumFile) ByPath() (map[string]content.Checksum, *errcode.Error) {
+	all, strongest := map[string]content.Checksums{}, map[string]content.Checksum{}
+	for name, lines := range f.byName {
+		if name == "" {
+			continue
+		}
+		for _, line := range lines {
+			sums, e := all[line.path].Add(line.sum)
+			if e != nil {
+				return nil, errcode.Errorf(e.Code, "%.200q: %s", line.path, e.Message)
+			}
+			all[line.path], strongest[line.path] = sums, sums.Strongest()
+		}
+	}
+	return strongest, nil
+}
+
 // Find returns the checksums of a download by the path of its URL or else of its destination, nil if
 // there are none. Of several paths with the same name, the one with the most folders in common
 // counts. If no line has a name, all lines apply. It fails with checksum.invalid if the lines that

@@ -29,6 +29,8 @@ type Config struct {
 	Places  Places
 	// Remotes is nil for a node that has none.
 	Remotes Remotes
+	// Syncs is nil for a node that has none.
+	Syncs Syncs
 	// Warm keeps warm sets; nil for a node that has none.
 	Warm WarmSets
 	// Commands and Channels tell which names this node's configuration has for
@@ -108,6 +110,11 @@ func New(cfg Config) http.Handler {
 	service(godwitv1connect.PlaceServiceName, func() (string, http.Handler) { return godwitv1connect.NewPlaceServiceHandler(svc, options) })
 	if cfg.Remotes != nil {
 		service(godwitv1connect.RemoteServiceName, func() (string, http.Handler) { return godwitv1connect.NewRemoteServiceHandler(svc, options) })
+	}
+	if cfg.Syncs != nil {
+		service(godwitv1connect.SyncServiceName, func() (string, http.Handler) {
+			return godwitv1connect.NewSyncServiceHandler(syncService{svc, cfg.Syncs}, options)
+		})
 	}
 	if cfg.Warm != nil {
 		service(godwitv1connect.WarmServiceName, func() (string, http.Handler) {

@@ -33,6 +33,7 @@ tags:
     name: PlaceService
   - description: RemoteService keeps remotes in the state store.
     name: RemoteService
+  - name: SyncService
   - name: WarmService
 paths:
   /godwit.v1.ClusterService/CordonNode:
@@ -615,6 +616,275 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - RemoteService
+  /godwit.v1.SyncService/ApproveSync:
+    post:
+      description: Allows the deletions that wait for approval.
+      operationId: ApproveSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ApproveSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/CancelSync:
+    post:
+      description: Ends the run. Copied files stay, and the next run does not copy them again.
+      operationId: CancelSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CancelSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/CreateSync:
+    post:
+      description: 'Creates a sync. Idempotent by name: a sync with the same settings is returned as it is, and other settings are id.conflict. A webhook without a secret gets one, which is in the response.'
+      operationId: CreateSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/DeleteSync:
+    post:
+      description: Removes a sync with its index and report. The files at the destination stay.
+      operationId: DeleteSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/DeleteSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DeleteSyncResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/ExplainSync:
+    post:
+      description: Says what a sync is doing or waiting for.
+      operationId: ExplainSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ExplainSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ExplainSyncResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/GetSync:
+    post:
+      operationId: GetSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/ListSyncEntries:
+    post:
+      description: Streams the report of the last run in the byte order of paths.
+      operationId: ListSyncEntries
+      requestBody:
+        content:
+          application/connect+json:
+            schema:
+              $ref: '#/components/schemas/ListSyncEntriesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/connect+json:
+              schema:
+                $ref: '#/components/schemas/ListSyncEntriesResponse'
+          description: The messages of the stream, one envelope each.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/ListSyncs:
+    post:
+      operationId: ListSyncs
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListSyncsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListSyncsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/PauseSync:
+    post:
+      operationId: PauseSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/PauseSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/ResumeSync:
+    post:
+      operationId: ResumeSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ResumeSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/RunSync:
+    post:
+      description: Starts a run, unless one is in progress.
+      operationId: RunSync
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RunSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/VerifySync:
+    post:
+      description: 'Compares the destination with the index, without the source, and streams an entry for each file: UNCHANGED, FAILED with the difference, or SKIPPED if the index has no checksum for its content.'
+      operationId: VerifySync
+      requestBody:
+        content:
+          application/connect+json:
+            schema:
+              $ref: '#/components/schemas/VerifySyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/connect+json:
+              schema:
+                $ref: '#/components/schemas/ListSyncEntriesResponse'
+          description: The messages of the stream, one envelope each.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
+  /godwit.v1.SyncService/WatchSync:
+    post:
+      description: Streams the sync as it changes, until the run has ended.
+      operationId: WatchSync
+      requestBody:
+        content:
+          application/connect+json:
+            schema:
+              $ref: '#/components/schemas/WatchSyncRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/connect+json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The messages of the stream, one envelope each.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - SyncService
   /godwit.v1.TaskService/CancelTask:
     post:
       description: 'Gives a task up: it is DEAD_LETTER, with the error task.canceled. One that has ended stays as it is.'
@@ -1563,6 +1833,74 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/syncs:
+    get:
+      description: Calls ListSyncs.
+      operationId: fetchSyncs
+      parameters:
+        - description: At most 1000; 100 when 0.
+          in: query
+          name: pageSize
+          schema:
+            format: int32
+            type: integer
+        - in: query
+          name: pageToken
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListSyncsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
+  /v1/syncs/{name}:
+    get:
+      description: Calls GetSync.
+      operationId: fetchSync
+      parameters:
+        - in: path
+          name: name
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Sync'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
+  /v1/syncs/{name}/explain:
+    get:
+      description: Calls ExplainSync.
+      operationId: fetchSyncExplanation
+      parameters:
+        - in: path
+          name: name
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ExplainSyncResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
   /v1/tasks:
     get:
       description: Calls ListTasks.
@@ -1872,6 +2210,12 @@ components:
             type: string
           type: array
       type: object
+    ApproveSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
     Attempt:
       description: Attempt is one request that opened the source.
       properties:
@@ -1944,6 +2288,12 @@ components:
           type: object
       type: object
       x-go-name: BulkTransfersAnswer
+    CancelSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
     CancelTaskRequest:
       additionalProperties: false
       properties:
@@ -2113,6 +2463,18 @@ components:
         remote:
           $ref: '#/components/schemas/Remote'
       type: object
+    CreateSyncRequest:
+      additionalProperties: false
+      properties:
+        replace:
+          description: Gives an existing sync the new settings, and cancels a run with other settings. The index stays.
+          type: boolean
+        run:
+          description: Also starts a run, or resumes the run that has not ended.
+          type: boolean
+        sync:
+          $ref: '#/components/schemas/Sync'
+      type: object
     CreateTransferRequest:
       additionalProperties: false
       properties:
@@ -2196,6 +2558,15 @@ components:
     DeleteRemoteResponse:
       type: object
       x-go-name: DeleteRemoteAnswer
+    DeleteSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    DeleteSyncResponse:
+      type: object
+      x-go-name: DeleteSyncAnswer
     DeleteTaskRequest:
       additionalProperties: false
       properties:
@@ -2310,6 +2681,23 @@ components:
           description: The name of this error in the WebErrorStatus enumeration.
           type: string
       type: object
+    ExplainSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    ExplainSyncResponse:
+      properties:
+        reasons:
+          description: One sentence each, the most important first.
+          items:
+            type: string
+          type: array
+        sync:
+          $ref: '#/components/schemas/Sync'
+      type: object
+      x-go-name: ExplainSyncAnswer
     ExplainTransferRequest:
       additionalProperties: false
       properties:
@@ -2433,6 +2821,12 @@ components:
       type: object
     GetSummaryRequest:
       additionalProperties: false
+      type: object
+    GetSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
       type: object
     GetTaskRequest:
       additionalProperties: false
@@ -2766,6 +3160,57 @@ components:
           type: array
       type: object
       x-go-name: ListRemotesAnswer
+    ListSyncEntriesRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        outcomes:
+          description: Only entries with these outcomes; all when empty.
+          items:
+            description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source was listed and then missing.'
+            enum:
+              - NEW
+              - CHANGED
+              - REPAIRED
+              - ADOPTED
+              - UNCHANGED
+              - DELETED
+              - SKIPPED
+              - VANISHED
+              - FAILED
+            type: string
+          type: array
+      type: object
+    ListSyncEntriesResponse:
+      properties:
+        entries:
+          items:
+            $ref: '#/components/schemas/SyncEntry'
+          type: array
+      type: object
+      x-go-name: ListSyncEntriesAnswer
+    ListSyncsRequest:
+      additionalProperties: false
+      properties:
+        pageSize:
+          description: At most 1000; 100 when 0.
+          format: int32
+          type: integer
+        pageToken:
+          type: string
+      type: object
+    ListSyncsResponse:
+      properties:
+        nextPageToken:
+          type: string
+        syncs:
+          description: By name.
+          items:
+            $ref: '#/components/schemas/Sync'
+          type: array
+      type: object
+      x-go-name: ListSyncsAnswer
     ListTasksRequest:
       additionalProperties: false
       properties:
@@ -3067,6 +3512,12 @@ components:
         name:
           type: string
       type: object
+    PauseSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
     PauseTransferRequest:
       additionalProperties: false
       properties:
@@ -3250,6 +3701,12 @@ components:
         name:
           type: string
       type: object
+    ResumeSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
     ResumeTransferRequest:
       additionalProperties: false
       properties:
@@ -3266,6 +3723,15 @@ components:
       additionalProperties: false
       properties:
         id:
+          type: string
+      type: object
+    RunSyncRequest:
+      additionalProperties: false
+      properties:
+        dryRun:
+          description: This run only reports what it would do.
+          type: boolean
+        name:
           type: string
       type: object
     RunWarmSetRequest:
@@ -3354,6 +3820,305 @@ components:
         uploadRate:
           format: int64
           type: string
+      type: object
+    Sync:
+      description: Sync copies the content of a folder or prefix into another. Each run copies what has changed since the previous run.
+      properties:
+        backupDir:
+          description: The URL of a folder on the destination's server that receives replaced and deleted files.
+          type: string
+        checksums:
+          additionalProperties:
+            type: string
+          description: 'Input only: declared digests by path, such as "sha256:HEX".'
+          type: object
+          writeOnly: true
+        compare:
+          description: 'VERSION when unspecified. VERSION: Compares each side with the version that it had when the file was last in sync. CHECKSUM: Reads the content of files of equal size in every run. SIZE: Files of equal size count as equal.'
+          enum:
+            - VERSION
+            - CHECKSUM
+            - SIZE
+          type: string
+        completionGroup:
+          description: The completion group that waits for the run.
+          type: string
+        counts:
+          $ref: '#/components/schemas/SyncCounts'
+          description: 'Output only: the number of files with each outcome.'
+          readOnly: true
+        createTime:
+          description: Output only.
+          format: date-time
+          readOnly: true
+          type: string
+        cron:
+          type: string
+        delete:
+          description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written or adopted.'
+          enum:
+            - OWN
+            - ALL
+          type: string
+        dryRun:
+          description: Runs only report what they would do. In responses also set for a single dry run.
+          type: boolean
+        error:
+          $ref: '#/components/schemas/Error'
+          description: 'Output only: why the run failed as a whole, or why it waits.'
+          readOnly: true
+        every:
+          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields. Without both, the sync runs only on request. Seconds followed by s, such as 3600s.'
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
+        exec:
+          type: string
+        failures:
+          description: 'Output only: the failed files and the folders that could not be listed, by error code. Absent in lists, and until the run has ended.'
+          items:
+            $ref: '#/components/schemas/SyncFailure'
+          readOnly: true
+          type: array
+        filter:
+          $ref: '#/components/schemas/SyncFilter'
+        finishTime:
+          format: date-time
+          type: string
+        ifExists:
+          description: Applies to a destination that differs from its source. OVERWRITE when unspecified.
+          enum:
+            - FAIL
+            - OVERWRITE
+            - SKIP
+          type: string
+        links:
+          description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
+          enum:
+            - SKIP
+            - KEEP
+            - FOLLOW
+          type: string
+        maxDelete:
+          description: 'More deletions than this wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty: more than 10 % and more than 100 files.'
+          type: string
+        name:
+          description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and destination when empty.
+          type: string
+        nextRunTime:
+          description: Output only.
+          format: date-time
+          readOnly: true
+          type: string
+        node:
+          description: 'Output only: the node that has the sync.'
+          readOnly: true
+          type: string
+        notifications:
+          items:
+            $ref: '#/components/schemas/Notification'
+          type: array
+        paused:
+          description: 'Output only: a user has paused the sync, so no run starts or proceeds.'
+          readOnly: true
+          type: boolean
+        pendingDeletions:
+          description: 'Output only: the number of files that the run would delete and has not deleted.'
+          format: int32
+          readOnly: true
+          type: integer
+        perms:
+          description: Copies permission bits between local folders.
+          type: boolean
+        progress:
+          $ref: '#/components/schemas/SyncProgress'
+          description: Output only.
+          readOnly: true
+        reason:
+          description: 'Output only: why the run waits, or why its deletions were held or refused.'
+          readOnly: true
+          type: string
+        run:
+          description: 'Output only: the number of the current or last run, from 1. The fields below describe that run.'
+          format: int32
+          readOnly: true
+          type: integer
+        runTime:
+          description: 'Output only: the start and the end of the run.'
+          format: date-time
+          readOnly: true
+          type: string
+        status:
+          description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          enum:
+            - IDLE
+            - RUNNING
+            - PAUSED
+            - NEEDS_APPROVAL
+            - COMPLETED
+            - INCOMPLETE
+            - FAILED
+            - CANCELED
+          readOnly: true
+          type: string
+        successTime:
+          description: 'Output only: the time of the last run that completed.'
+          format: date-time
+          readOnly: true
+          type: string
+        task:
+          description: 'Output only: the id of the task of the last run that has ended.'
+          readOnly: true
+          type: string
+        template:
+          $ref: '#/components/schemas/Transfer'
+          description: 'The two folders as source and destination, and what all files share: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries, labels and whileAttached. Its limitRate applies to the whole run.'
+        unlistedFolders:
+          description: 'Output only: the number of folders that could not be listed.'
+          format: int32
+          readOnly: true
+          type: integer
+        webhook:
+          $ref: '#/components/schemas/Webhook'
+          description: 'The task at the end of each run: a webhook, or the name of a command in the nodes'' configuration.'
+      type: object
+    SyncCounts:
+      description: SyncCounts has a number of files for each outcome; see SyncEntry.Outcome.
+      properties:
+        adopted:
+          format: int32
+          type: integer
+        changed:
+          format: int32
+          type: integer
+        deleted:
+          format: int32
+          type: integer
+        failed:
+          format: int32
+          type: integer
+        new:
+          format: int32
+          type: integer
+        repaired:
+          format: int32
+          type: integer
+        skipped:
+          format: int32
+          type: integer
+        unchanged:
+          format: int32
+          type: integer
+        vanished:
+          format: int32
+          type: integer
+      type: object
+    SyncEntry:
+      description: SyncEntry is one path in the report of a run.
+      properties:
+        crc64nvme:
+          description: The CRC-64/NVME of the content in hexadecimal, if known.
+          type: string
+        error:
+          $ref: '#/components/schemas/Error'
+        etag:
+          type: string
+        modTime:
+          description: The modification time and the ETag of the source, if known.
+          format: date-time
+          type: string
+        outcome:
+          description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source was listed and then missing.'
+          enum:
+            - NEW
+            - CHANGED
+            - REPAIRED
+            - ADOPTED
+            - UNCHANGED
+            - DELETED
+            - SKIPPED
+            - VANISHED
+            - FAILED
+          type: string
+        path:
+          description: Relative to source and destination.
+          type: string
+        pending:
+          description: 'The outcome is planned and has not happened: the run is a dry run or has not ended, or the deletion waits for approval.'
+          type: boolean
+        size:
+          description: In bytes.
+          format: int64
+          type: string
+      type: object
+    SyncFailure:
+      description: SyncFailure sums up the failures with one error code.
+      properties:
+        count:
+          format: int32
+          type: integer
+        error:
+          $ref: '#/components/schemas/Error'
+          description: The error of the example.
+        path:
+          description: An example. The path of a folder ends in a slash.
+          type: string
+      type: object
+    SyncFilter:
+      description: SyncFilter selects files. A path is selected if it matches an include pattern, or there is none, and matches no exclude pattern. A file that is not selected is never deleted.
+      properties:
+        exclude:
+          items:
+            type: string
+          type: array
+        files:
+          description: 'Input only: the only paths to select.'
+          items:
+            type: string
+          type: array
+          writeOnly: true
+        include:
+          description: Patterns with *, **, ?, [] and {}. A pattern without a slash matches at any depth.
+          items:
+            type: string
+          type: array
+        maxAge:
+          description: Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
+        maxSize:
+          format: int64
+          type: string
+        minAge:
+          description: Counted from the start of the run. Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
+        minSize:
+          description: In bytes; 0 is no limit.
+          format: int64
+          type: string
+      type: object
+    SyncProgress:
+      description: SyncProgress measures the files that a run has to copy or compare.
+      properties:
+        bytesCopied:
+          description: The size of the new, changed and repaired files.
+          format: int64
+          type: string
+        bytesDone:
+          format: int64
+          type: string
+        bytesTotal:
+          format: int64
+          type: string
+        filesDone:
+          format: int32
+          type: integer
+        filesTotal:
+          format: int32
+          type: integer
+        listing:
+          description: The listings have not ended, so the totals may grow.
+          type: boolean
       type: object
     Task:
       description: Task is what runs once when a completion group has fired, until it has succeeded or is given up.
@@ -3869,6 +4634,15 @@ components:
           description: The source was spooled (see SpoolSource) and is removed when it was sent or the transfer was canceled, at the latest with the transfer.
           type: boolean
       type: object
+    VerifySyncRequest:
+      additionalProperties: false
+      properties:
+        content:
+          description: Also reads each file and compares its checksum.
+          type: boolean
+        name:
+          type: string
+      type: object
     WarmItem:
       description: WarmItem is one URL of a warm set.
       properties:
@@ -4000,6 +4774,16 @@ components:
           format: date-time
           readOnly: true
           type: string
+      type: object
+    WatchSyncRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        run:
+          description: The number of the run; the current or last run when 0.
+          format: int32
+          type: integer
       type: object
     WatchTransfersRequest:
       additionalProperties: false

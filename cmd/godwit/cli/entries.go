@@ -26,32 +26,45 @@ const flushDelay = 10 * time.Millisecond
 // PrintEntries writes a listing as it arrives, and the errors of its entries to standard error. It
 // ends without an error if the reader closes the pipe.
 func (a *App) PrintEntries(entries iter.Seq2[*pb.Entry, error]) error {
+	return a.stream(func(out *lineBuffer) error {
+		failed := 0
+		for entry, err := range entries {
+			if err != nil {
+				return err
+			}
+			if entry.GetError() != nil {
+				failed++
+				_ = out.flush() // the error is kept
+				a.printEntryError(entry)
+			} else if err := a.writeEntry(out, entry); err != nil {
+				return err
+			}
+		}
+		if failed > 0 {
+			return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
+		}
+		return nil
+	})
+}
+
+// Stream calls produce with a function that writes lines to standard output. It ends without an
+// error if the reader closes the pipe.
+func (a *App) Stream(produce func(write func(line string) error) error) error {
+	return a.stream(func(out *lineBuffer) error { return produce(out.write) })
+}
+
+func (a *App) stream(produce func(*lineBuffer) error) error {
 	// Without a handler the signal would end the process, whose node may work for other commands.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
 	out := &lineBuffer{w: bufio.NewWriterSize(a.Stdout, 64<<10)}
-	var ended error
-	failed := 0
-	for entry, err := range entries {
-		if ended = err; err != nil {
-			break
-		}
-		if entry.GetError() != nil {
-			failed++
-			_ = out.flush() // the error is kept
-			a.printEntryError(entry)
-		} else if ended = a.writeEntry(out, entry); ended != nil {
-			break
-		}
-	}
+	ended := produce(out)
 	switch err := out.flush(); {
 	case errors.Is(err, syscall.EPIPE):
 		return nil
 	case err != nil:
 		return &failure.Error{Code: failure.CodeUnwritable, Message: "the listing cannot be written: " + err.Error(), Err: err}
-	case ended == nil && failed > 0:
-		return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("the listing is incomplete: %d of its entries could not be listed", failed)}
 	}
 	return ended
 }
@@ -62,7 +75,7 @@ func (a *App) printEntryError(entry *pb.Entry) {
 		return
 	}
 	e := entry.GetError()
-	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", shownPath(client.EntryPath(entry)), terminal.Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
+	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", ShownPath(client.EntryPath(entry)), terminal.Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
 }
 
 func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
@@ -87,14 +100,14 @@ func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
 		link = " -> ?"
 	}
 	if entry.GetTarget() != "" {
-		link = " -> " + shownPath(entry.GetTarget())
+		link = " -> " + ShownPath(entry.GetTarget())
 	}
-	return out.write(fmt.Sprintf("%12s  %-20s  %s%s\n", size, modified, shownPath(client.EntryPath(entry)), link))
+	return out.write(fmt.Sprintf("%12s  %-20s  %s%s\n", size, modified, ShownPath(client.EntryPath(entry)), link))
 }
 
-// shownPath returns a path as it is, or as a quoted string if it is not printable or could be taken
+// ShownPath returns a path as it is, or as a quoted string if it is not printable or could be taken
 // for such a string.
-func shownPath(path string) string {
+func ShownPath(path string) string {
 	if !utf8.ValidString(path) || terminal.Printable(path) != path || strings.HasPrefix(path, `"`) {
 		return strconv.Quote(path)
 	}

@@ -28,6 +28,7 @@ var outcomes = map[string]outcome{
 	failure.CodeFileExists:    {exit: 5},
 	failure.CodeUnwritable:    {exit: 1},
 	failure.CodeSomeFailed:    {exit: 7},
+	failure.CodeNeedsApproval: {exit: 5},
 	failure.CodeTimedOut:      {exit: 10},
 	failure.CodeInterrupted:   {exit: 130},
 	failure.CodeStateDamaged:  {exit: 1},

@@ -199,7 +199,12 @@ func (u use) mayHaveParts() bool {
 // checkScopes warns about each flag that has no effect on any transfer of a command, and refuses the
 // command if the effect is essential. A variable of the environment is a default for many commands,
 // and is ignored where it does not apply.
-func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) (err error) {
+func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) error {
+	return checkScopesOf(j, flags, all, func(flag string) []condition { return flagScopes[flag] })
+}
+
+// checkScopesOf is checkScopes with the conditions that scopes returns for each flag.
+func checkScopesOf(j *submit.Job, flags *pflag.FlagSet, all []use, scopes func(flag string) []condition) (err error) {
 	for i := range all {
 		all[i].flags, all[i].server = flags, len(j.Target.Servers) > 0
 	}
@@ -207,7 +212,7 @@ func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) (err error) {
 		if err != nil || len(all) == 0 || f.Value.Type() == "bool" && f.Value.String() == "false" {
 			return
 		}
-		for _, c := range flagScopes[f.Name] {
+		for _, c := range scopes(f.Name) {
 			if slices.ContainsFunc(all, c.holds) {
 				continue
 			}

@@ -20,6 +20,9 @@ const (
 	CodeTimedOut    = "wait.timeout"
 	CodeInterrupted = "wait.interrupted"
 
+	// CodeNeedsApproval says that the deletions of a sync wait for approval.
+	CodeNeedsApproval = "sync.needs_approval"
+
 	// Errors of a state store or a copy of one.
 	CodeStateDamaged  = "state.damaged"
 	CodeStateCopy     = "state.copy_invalid"

@@ -42,3 +42,26 @@ func ParseDuration(s string) (time.Duration, error) {
 	}
 	return d, nil
 }
+
+// Duration is a flag that holds a time as [ParseDuration] reads it; 0 if the flag was not given.
+type Duration time.Duration
+
+// Value returns the time.
+func (d Duration) Value() time.Duration { return time.Duration(d) }
+
+func (d Duration) String() string {
+	if d == 0 {
+		return ""
+	}
+	return d.Value().String()
+}
+
+// Type implements [pflag.Value].
+func (d Duration) Type() string { return "duration" }
+
+// Set implements [pflag.Value].
+func (d *Duration) Set(s string) error {
+	parsed, err := ParseDuration(s)
+	*d = Duration(parsed)
+	return err
+}

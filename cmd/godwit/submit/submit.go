@@ -41,9 +41,17 @@ type Job struct {
 
 // Add adds the flags.
 func (j *Job) Add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&j.noStart, "no-start", false, "create the transfer without starting it")
+	j.AddWaiting(cmd)
+}
+
+// Detached reports whether the command does not wait.
+func (j *Job) Detached() bool { return j.detach }
+
+// AddWaiting adds the flags of a command whose work always starts.
+func (j *Job) AddWaiting(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&j.detach, "detach", false, "do not wait (with --server)")
-	fs.BoolVar(&j.noStart, "no-start", false, "create the transfer without starting it")
 	fs.DurationVar(&j.timeout, "timeout", 0, "stop waiting after this time, such as 10m; the transfer can be resumed")
 	j.Target.Add(cmd)
 	j.Quiet.Add(fs)

@@ -57,8 +57,11 @@ func getOperation(route rest.Route, method protoreflect.MethodDescriptor) object
 
 // getOperationID returns fetchTasks for ListTasks and fetchTask for GetTask.
 func getOperationID(method string) string {
-	if method == "ExplainTransfer" {
+	switch method {
+	case "ExplainTransfer":
 		return "fetchExplanation"
+	case "ExplainSync":
+		return "fetchSyncExplanation"
 	}
 	return "fetch" + strings.TrimPrefix(strings.TrimPrefix(method, "Get"), "List")
 }

@@ -1,0 +1,160 @@
+package client
+
+import (
+	"context"
+	"iter"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// CreateSync creates a sync, or finds the sync of that name with the same settings. Other settings
+// fail with "id.conflict" unless the request has Replace. The response has the secret of a webhook
+// that was given none.
+func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
+}
+
+// Sync returns a sync with its current or last run. An unknown name fails with "sync.not_found".
+func (c *Client) Sync(ctx context.Context, name string) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "get sync", id: name}, &pb.GetSyncRequest{Name: name})
+}
+
+// Syncs yields all syncs by name. An error ends the sequence.
+func (c *Client) Syncs(ctx context.Context) iter.Seq2[*pb.Sync, error] {
+	return pages("", func(token string) ([]*pb.Sync, string, error) {
+		page, err := call[*pb.ListSyncsResponse](ctx, c, operation{name: "list syncs"}, &pb.ListSyncsRequest{PageSize: pageSize, PageToken: token})
+		return page.GetSyncs(), page.GetNextPageToken(), err
+	})
+}
+
+// RunSync starts a run, or resumes the run that has not ended. A dry run only reports what it would do.
+func (c *Client) RunSync(ctx context.Context, name string, dryRun bool) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "run sync", id: name}, &pb.RunSyncRequest{Name: name, DryRun: dryRun})
+}
+
+// PauseSync pauses the run of a sync and its schedule.
+func (c *Client) PauseSync(ctx context.Context, name string) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "pause sync", id: name}, &pb.PauseSyncRequest{Name: name})
+}
+
+// ResumeSync resumes a paused sync.
+func (c *Client) ResumeSync(ctx context.Context, name string) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "resume sync", id: name}, &pb.ResumeSyncRequest{Name: name})
+}
+
+// CancelSync ends the run of a sync. Copied files stay.
+func (c *Client) CancelSync(ctx context.Context, name string) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "cancel sync", id: name}, &pb.CancelSyncRequest{Name: name})
+}
+
+// ApproveSync allows the deletions that wait for approval.
+func (c *Client) ApproveSync(ctx context.Context, name string) (*pb.Sync, error) {
+	return call[*pb.Sync](ctx, c, operation{name: "approve sync", id: name, nonIdempotent: true}, &pb.ApproveSyncRequest{Name: name})
+}
+
+// DeleteSync removes a sync with its index and report. The files at the destination stay.
+func (c *Client) DeleteSync(ctx context.Context, name string) error {
+	_, err := call[*pb.DeleteSyncResponse](ctx, c, operation{name: "delete sync", id: name}, &pb.DeleteSyncRequest{Name: name})
+	return err
+}
+
+// ExplainSync says what a sync is doing or waiting for.
+func (c *Client) ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncResponse, error) {
+	return call[*pb.ExplainSyncResponse](ctx, c, operation{name: "explain sync", id: name}, &pb.ExplainSyncRequest{Name: name})
+}
+
+// SyncActive reports whether a sync has a run that has not ended.
+func SyncActive(s *pb.Sync) bool {
+	return s.GetStatus() == pb.Sync_RUNNING || s.GetStatus() == pb.Sync_PAUSED
+}
+
+// WatchSync yields a sync whenever one of its runs changes, until that run has ended. Run 0 is the
+// current or last run. After a broken stream the watch resumes, on another server if necessary. An
+// error ends the sequence; the outcome of the run is not an error.
+func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq2[*pb.Sync, error] {
+	return func(yield func(*pb.Sync, error) bool) {
+		req, retry := &pb.WatchSyncRequest{Name: name, Run: run}, newReconnect(c)
+		for {
+			done, err := receive(ctx, retry.next(), req, func(s *pb.Sync) bool {
+				retry.ok()
+				req.Run = s.GetRun()
+				return yield(s, nil) && SyncActive(s)
+			})
+			if done {
+				return
+			}
+			failure := &Error{Op: "watch sync", Code: CodeUnreachable, Message: "the server ended the stream", Retryable: true}
+			if err != nil {
+				failure = translate(ctx, "watch sync", name, err)
+			}
+			if final := retry.wait(ctx, failure); final != nil {
+				yield(nil, final)
+				return
+			}
+		}
+	}
+}
+
+// SyncEntries yields the report of the last run in the byte order of paths: the entries with one of
+// the outcomes, or all. An error ends the sequence.
+func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
+	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Outcomes: outcomes})
+}
+
+// VerifySync compares the destination of a sync with its index, and with content also reads each file.
+// It yields each file as UNCHANGED, or as FAILED with the difference. An error ends the sequence.
+func (c *Client) VerifySync(ctx context.Context, name string, content bool) iter.Seq2[*pb.SyncEntry, error] {
+	return c.syncEntries(ctx, operation{name: "verify sync", id: name}, &pb.VerifySyncRequest{Name: name, Content: content})
+}
+
+// syncEntries repeats a failed call only before the first entry: later the sync may have another run.
+func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Message) iter.Seq2[*pb.SyncEntry, error] {
+	return func(yield func(*pb.SyncEntry, error) bool) {
+		for retry, started := newReconnect(c), false; ; {
+			_, err := receive(ctx, retry.next(), req, func(m *pb.ListSyncEntriesResponse) bool {
+				for _, entry := range m.GetEntries() {
+					if started = true; !yield(entry, nil) {
+						return false
+					}
+				}
+				return true
+			})
+			if err == nil {
+				return
+			}
+			failure := translate(ctx, op.name, op.id, err)
+			if !started && canRetry(failure, false) {
+				if round := retry.fail(failure); !round {
+					continue
+				}
+				failure = retry.nextRound(ctx, failure)
+			}
+			if failure != nil {
+				yield(nil, failure)
+				return
+			}
+		}
+	}
+}
+
+// receive passes the messages of one stream to take. Done reports that take has returned false.
+func receive[M proto.Message](ctx context.Context, s *server, req proto.Message, take func(M) bool) (done bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	stream, err := s.stream(ctx, req)
+	if err != nil {
+		cancel()
+		return false, err
+	}
+	defer func() {
+		cancel()
+		_ = stream.Close() // the outcome is known
+	}()
+	for stream.Receive() {
+		if !take(stream.Msg().Message.(M)) {
+			return true, nil
+		}
+	}
+	return false, stream.Err()
+}

@@ -1,0 +1,285 @@
+package create
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
+	"godwit/cmd/godwit/syncs"
+	"godwit/cmd/godwit/terminal"
+	"godwit/internal/manifest"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// syncCommand is one invocation of sync or of sync create.
+type syncCommand struct {
+	// get has the flags that sync shares with get.
+	get                 getCommand
+	source, destination endFlags
+	flags               syncFlags
+}
+
+// NewSync returns the command that copies a folder, with the commands for syncs below it.
+func NewSync(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "sync SRC DST",
+		Short: "Copy what has changed in a folder, bucket or server, and resume when run again",
+		Long: `Copy the content of the folder SRC into the folder DST, with or without slashes at their ends.
+Each is a path, REMOTE:PATH, NAME@HOST:PATH for SFTP, or a URL. Write ./ls for a folder that has
+the name of a command.
+
+The same command resumes after an interruption or a crash, and later copies only what has changed.
+Changed options apply to the same sync. Nothing is deleted without --delete.
+
+The exit code is 0 if DST has everything that was selected, 4 if SRC does not exist, 5 if
+deletions wait for approval, and 7 if files failed or folders could not be listed.`,
+		Example: `  godwit sync s3://data/2026/ /srv/data/
+  godwit sync sftp://partner.example.com/out/ lake:incoming/ --include '*.csv'
+  godwit sync /srv/out/ s3://backup/out/ --delete --dry-run
+  godwit sync create nightly https://example.com/pub/ /srv/mirror/ --cron '0 3 * * *' \
+    --server http://127.0.0.1:7480`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.SuggestionsMinimumDistance = 2; len(args) == 1 && args[0] != "" && len(cmd.SuggestionsFor(args[0])) > 0 {
+				return cli.UnknownCommand(cmd, args[0])
+			}
+			return cli.Arguments(2, 2)(cmd, args)
+		},
+	}
+	c := newSyncCommand(a, cmd)
+	c.get.AddWaiting(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error {
+			return c.with(ctx, args[0], args[1], func(s *session.Session, want *pb.Sync) error { return syncs.Run(ctx, &c.get.Job, s, want) })
+		})
+	}
+	cmd.AddCommand(newSyncCreate(a))
+	cmd.AddCommand(syncs.Commands(a)...)
+	cmd.SetUsageFunc(cli.WrappedUsage)
+	return cmd
+}
+
+func newSyncCreate(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create NAME SRC DST",
+		Short: "Create a sync with a name and, on a server, a schedule",
+		Long: `Create a sync with a name. A server starts the first run immediately, or with --cron at the first
+scheduled time. Without --server, start each run with 'godwit sync run NAME'.`,
+		Example: `  godwit sync create photos ~/photos/ s3://backup/photos/
+  godwit sync create nightly https://example.com/pub/ /srv/mirror/ --delete --cron '0 3 * * *' \
+    --webhook https://example.com/hook --server http://127.0.0.1:7480`,
+		Args: cli.Arguments(3, 3),
+	}
+	var every option.Duration
+	var cron string
+	var replace bool
+	c := newSyncCommand(a, cmd)
+	c.get.Target.Add(cmd)
+	a.AddOutput(cmd)
+	cmd.Flags().Var(&every, "every", "time from the start of one run to the next, such as 6h or 7d")
+	cmd.Flags().StringVar(&cron, "cron", "", "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00")
+	cmd.Flags().BoolVar(&replace, "replace", false, "give an existing sync these settings; its index stays")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		served := len(c.get.Target.Servers) > 0
+		switch {
+		case args[0] == "":
+			return failure.Usagef("NAME is empty")
+		case !served && (every != 0 || cron != ""):
+			return failure.Usagef("--every and --cron need --server: without a server no process would start the runs")
+		}
+		return c.with(cmd.Context(), args[1], args[2], func(s *session.Session, want *pb.Sync) error {
+			want.Name, want.Every, want.Cron = args[0], optionalDuration(every), cron
+			m, err := s.CreateSync(cmd.Context(), &pb.CreateSyncRequest{Sync: want, Replace: replace, Run: served && cron == ""})
+			if err != nil {
+				if cli.Describe(err).GetCode() == string(errcode.IDConflict) && !replace {
+					return cli.WithAdvice(err, "Choose another name, or change the settings with --replace.")
+				}
+				return err
+			}
+			if secret := m.GetWebhook().GetSecret(); secret != "" && a.Format == cli.Table {
+				fmt.Fprintf(a.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+			}
+			if !served && a.Format == cli.Table {
+				fmt.Fprintf(a.Stderr, "To start a run: %s\n", syncs.Command(&c.get.Target, "run", m.GetName()))
+			}
+			return syncs.Print(a, m)
+		})
+	}
+	return cmd
+}
+
+func optionalDuration(d option.Duration) *durationpb.Duration {
+	if d == 0 {
+		return nil
+	}
+	return durationpb.New(d.Value())
+}
+
+// newSyncCommand adds the flags for the settings of a sync.
+func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
+	c := &syncCommand{get: getCommand{Job: submit.Job{App: a}}}
+	f, fs := &c.get.spec, cmd.Flags()
+	f.set, f.plain = fs, &pb.Transfer{}
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
+	f.network.add(cmd)
+	f.places.AddFlags(cmd)
+	c.source.add(cmd, "source", "source")
+	c.destination.add(cmd, "dest", "destination")
+	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting work", "low", "default", "high")
+	fs.Var(&f.limitRate, "limit-rate", "bytes per second for the whole run, such as 10M (default no limit)")
+	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "attempts in a row that may fail without progress")
+	fs.StringVar(&c.get.sums, "checksum-file", "", "`file` or URL with checksums of paths below SRC, as sha256sum writes them")
+	c.flags.add(cmd)
+	return c
+}
+
+// with calls do with the settings of the command line.
+func (c *syncCommand) with(ctx context.Context, source, destination string, do func(*session.Session, *pb.Sync) error) error {
+	g := &c.get
+	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
+	want, err := c.flags.message(g.spec.set)
+	if err != nil {
+		return err
+	}
+	if want.Template, err = c.template(source, destination); err != nil {
+		return err
+	}
+	if c.flags.backupDir != "" {
+		backup, err := c.locate(c.flags.backupDir, "--backup-dir")
+		if err != nil {
+			return err
+		}
+		if backup.GetRemote() != want.GetTemplate().GetDestination().GetRemote() {
+			return failure.Usagef("--backup-dir and DST must both be in the same remote, or in none")
+		}
+		want.BackupDir, _ = locator.CutLogin(backup.GetUrl())
+	}
+	return g.Target.With(ctx, g.App, func(s *session.Session) error {
+		if want.Checksums, err = c.checksums(ctx, s, want.GetTemplate().GetSource()); err != nil {
+			return err
+		}
+		return do(s, want)
+	})
+}
+
+// template returns the two folders, each with its login and network settings.
+func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err error) {
+	g, f := &c.get, &c.get.spec
+	f.retriesGiven = f.set.Changed("retries")
+	t = f.common()
+	if t.Source, err = c.locate(source, "SRC"); err != nil {
+		return nil, err
+	}
+	if t.Destination, err = c.locate(destination, "DST"); err != nil {
+		return nil, err
+	}
+	if err := f.places.ApplyFlags(t.GetSource(), t.GetDestination()); err != nil {
+		return nil, err
+	}
+	two := locator.SchemeOf(t.GetSource().GetUrl()).HasHost() && locator.SchemeOf(t.GetDestination().GetUrl()).HasHost()
+	if two && (f.network.user != "" || len(f.headers) > 0) {
+		return nil, failure.Usagef("with two servers, --user and --header do not say which one they are for; " +
+			"use --source-user, --dest-user, --source-header and --dest-header")
+	}
+	if err := c.connect(t.GetSource(), &c.source, two); err != nil {
+		return nil, err
+	}
+	if err := c.connect(t.GetDestination(), &c.destination, two); err != nil {
+		return nil, err
+	}
+	scope := &pb.Transfer{Source: t.GetSource(), Destination: t.GetDestination()}
+	if locator.SchemeOf(t.GetDestination().GetUrl()).HasHost() {
+		scope.Direction = pb.Transfer_UPLOAD
+	}
+	return t, checkScopesOf(&g.Job, f.set, []use{{Transfer: scope}}, syncScopes)
+}
+
+// connect gives an end on a server its headers and network settings. With two, both ends are on servers.
+func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err error) {
+	f := &c.get.spec
+	if err := own.check(f.set, end); err != nil || !locator.SchemeOf(end.GetUrl()).HasHost() {
+		return err
+	}
+	network := f.network
+	if two {
+		network = network.withKeyFor(end)
+	}
+	network = own.over(network)
+	if err := network.load(c.get.App, &c.get.Target); err != nil {
+		return err
+	}
+	t := &pb.Transfer{Source: end}
+	if t.Headers, err = option.Headers(slices.Concat(f.headers, own.headers)); err != nil {
+		return err
+	}
+	network.apply(t)
+	end.Headers, end.Network = t.GetHeaders(), t.GetNetwork()
+	return nil
+}
+
+// locate returns the endpoint for an argument. Like cp, sync never takes a relative path for a web
+// address.
+func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
+	place, err := c.get.spec.places.Locate(arg)
+	if err != nil || place.GetRemote() != "" {
+		return place, err
+	}
+	if url := address.Complete(arg); strings.Contains(arg, "://") || locator.SchemeOf(url).SSH {
+		return &pb.Endpoint{Url: url}, nil
+	}
+	name, _, likeRemote := remote.Cut(arg)
+	switch _, err := os.Lstat(arg); {
+	case arg == "" || arg == "-":
+		return nil, failure.Usagef("%s must be a folder; the current folder is written as a dot", what)
+	case likeRemote && err != nil:
+		return nil, cli.WithAdvice(remote.NotFound(name), "See 'godwit remote ls'. Write NAME@HOST:PATH for SFTP, and ./"+terminal.Printable(arg)+" for a folder.")
+	}
+	path, err := filepath.Abs(arg)
+	if err != nil {
+		return nil, failure.Unreadable("the current folder", err)
+	}
+	return &pb.Endpoint{Url: locator.FileURL(path)}, nil
+}
+
+// checksums reads --checksum-file. The login of the source is used only for the source's server.
+func (c *syncCommand) checksums(ctx context.Context, s *session.Session, source *pb.Endpoint) (map[string]string, error) {
+	if !c.get.spec.set.Changed("checksum-file") {
+		return nil, nil
+	}
+	template := &pb.Transfer{Source: &pb.Endpoint{Url: source.GetUrl()}, Headers: source.GetHeaders(), Network: source.GetNetwork()}
+	saved, err := c.get.document(ctx, s, c.get.sums, template)
+	if err != nil {
+		return nil, err
+	}
+	file, err := manifest.ParseChecksumFile(saved)
+	if err != nil {
+		return nil, failure.Unreadable("--checksum-file", err)
+	}
+	sums, e := file.ByPath()
+	switch {
+	case e != nil:
+		return nil, e
+	case len(sums) == 0:
+		return nil, failure.Usagef("--checksum-file: no line has a checksum and a path")
+	}
+	texts := make(map[string]string, len(sums))
+	for path, sum := range sums {
+		texts[path] = sum.String()
+	}
+	return texts, nil
+}

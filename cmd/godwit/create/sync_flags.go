@@ -1,0 +1,157 @@
+package create
+
+import (
+	"os"
+	"path"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/login"
+	"godwit/cmd/godwit/option"
+	"godwit/internal/textfile"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/locator"
+)
+
+// syncFlags are the flags that say which files a sync selects and what it does with them.
+type syncFlags struct {
+	include, exclude, excludeFrom, filesFrom []string
+	minSize, maxSize                         option.Bytes
+	minAge, maxAge                           option.Duration
+
+	compare, ifExists, links        string
+	delete, maxDelete, backupDir    string
+	perms, dryRun                   bool
+	webhook, secretFile, exec, join string
+	notify                          []string
+}
+
+func (f *syncFlags) add(cmd *cobra.Command) {
+	fs := cmd.Flags()
+	fs.StringArrayVar(&f.include, "include", nil, "select only paths that match this `pattern`, such as '*.csv' or 'logs/**' (repeat)")
+	fs.StringArrayVar(&f.exclude, "exclude", nil, "leave out paths that match this `pattern`; takes precedence over --include (repeat)")
+	fs.StringArrayVar(&f.excludeFrom, "exclude-from", nil, "`file` with a pattern to exclude on each line (repeat)")
+	fs.StringArrayVar(&f.filesFrom, "files-from", nil, "`file` with the only paths to select, one on each line (repeat)")
+	fs.Var(&f.minSize, "min-size", "leave out smaller files")
+	fs.Var(&f.maxSize, "max-size", "leave out larger files, such as 2G")
+	fs.Var(&f.minAge, "min-age", "leave out files that were modified more recently, such as 10m")
+	fs.Var(&f.maxAge, "max-age", "leave out older files, such as 7d")
+	option.AddWord(cmd, &f.compare, "compare", "", "how changes are found (default version)", "version", "checksum", "size")
+	addIfExists(cmd, &f.ifExists, "what to do with a file at DST that differs (default overwrite)")
+	option.AddWord(cmd, &f.delete, "delete", "", "delete files that SRC no longer has: those that this sync has written or adopted, or all", "own", "all")
+	fs.Lookup("delete").NoOptDefVal = "own"
+	fs.StringVar(&f.maxDelete, "max-delete", "", "more deletions than this `N|P%|off` wait for approval (default 10% if more than 100 files)")
+	fs.StringVar(&f.backupDir, "backup-dir", "", "`folder` beside DST that receives replaced and deleted files")
+	option.AddWord(cmd, &f.links, "links", "", "what to do with symbolic links (default skip)", "skip", "keep", "follow")
+	fs.BoolVar(&f.perms, "perms", false, "copy permission bits between local folders")
+	fs.BoolVar(&f.dryRun, "dry-run", false, "list what a run would do, and change nothing")
+	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` at the end of each run")
+	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: a new secret)")
+	fs.StringVar(&f.exec, "exec", "", "at the end of each run, run the command with this `NAME` in the server's configuration")
+	fs.StringArrayVar(&f.notify, "notify", nil, "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeat)")
+	fs.StringVar(&f.join, "completion-group", "", "`id` of a completion group that waits for the run")
+}
+
+// message returns a sync without a name, a template, a backup folder and checksums.
+func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
+	m = &pb.Sync{
+		Compare: option.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),
+		Delete: option.Enum[pb.Sync_Delete](pb.Sync_Delete_value, f.delete), MaxDelete: f.maxDelete,
+		Links: option.Enum[pb.Sync_Links](pb.Sync_Links_value, f.links), Perms: f.perms, DryRun: f.dryRun,
+		Exec: f.exec, CompletionGroup: f.join,
+	}
+	switch {
+	case given.Changed("backup-dir") && f.backupDir == "":
+		return nil, failure.Usagef("--backup-dir is empty, so no file would be kept")
+	case given.Changed("max-size") && f.maxSize == 0:
+		return nil, failure.Usagef("--max-size must be at least 1")
+	case f.maxDelete != "" && f.delete == "":
+		return nil, failure.Usagef("--max-delete needs --delete")
+	}
+	if m.Filter, err = f.filter(); err != nil {
+		return nil, err
+	}
+	if m.Notifications, err = option.Notifications(f.notify); err != nil {
+		return nil, err
+	}
+	m.Webhook, err = f.hook()
+	return m, err
+}
+
+func (f *syncFlags) filter() (*pb.SyncFilter, error) {
+	m := &pb.SyncFilter{
+		Include: f.include, Exclude: f.exclude, MinSize: int64(f.minSize), MaxSize: int64(f.maxSize),
+		MinAge: optionalDuration(f.minAge), MaxAge: optionalDuration(f.maxAge),
+	}
+	for _, name := range f.excludeFrom {
+		patterns, err := readLines("--exclude-from", name, textfile.Lines)
+		if err != nil {
+			return nil, err
+		}
+		m.Exclude = append(m.Exclude, patterns...)
+	}
+	for _, name := range f.filesFrom {
+		paths, err := readLines("--files-from", name, listedPaths)
+		if err != nil {
+			return nil, err
+		}
+		m.Files = append(m.Files, paths...)
+	}
+	if len(f.filesFrom) > 0 && len(m.GetFiles()) == 0 {
+		return nil, failure.Usagef("--files-from: the list has no paths")
+	}
+	return m, nil
+}
+
+func readLines(flag, name string, parse func([]byte) ([]string, error)) (lines []string, err error) {
+	content, err := os.ReadFile(name)
+	if err == nil {
+		lines, err = parse(content)
+	}
+	if err != nil {
+		return nil, failure.Unreadable(flag, err)
+	}
+	return lines, nil
+}
+
+// listedPaths returns the path on each line. A name may begin with # or a space, so there are no comments.
+func listedPaths(content []byte) (paths []string, err error) {
+	text, err := textfile.Decode(content)
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimRight(line, "\r\n"); line != "" {
+			paths = append(paths, strings.TrimPrefix(path.Clean(line), "/"))
+		}
+	}
+	return paths, err
+}
+
+func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
+	if f.webhook == "" {
+		if f.secretFile != "" {
+			return nil, failure.Usagef("--webhook-secret-file needs --webhook")
+		}
+		return nil, nil
+	}
+	bare, userinfo := locator.CutLogin(f.webhook)
+	hook = &pb.Webhook{Url: bare, Headers: login.Add(nil, userinfo)}
+	if f.secretFile != "" {
+		if hook.Secret, err = option.Secret("--webhook-secret-file", f.secretFile); err == nil && hook.GetSecret() == "" {
+			err = failure.Usagef("--webhook-secret-file: the file is empty")
+		}
+	}
+	return hook, err
+}
+
+// syncScopes returns the conditions of a flag of sync: those of get for the connection and the command.
+func syncScopes(flag string) []condition {
+	switch flag {
+	case "if-exists", "checksum-file", "include", "exclude":
+		return nil
+	case "header":
+		return []condition{{notInStore.holds, notInStore.otherwise, true}}
+	}
+	return flagScopes[flag]
+}

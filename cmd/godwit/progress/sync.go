@@ -1,0 +1,96 @@
+package progress
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"golang.org/x/term"
+
+	"godwit/cmd/godwit/terminal"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Sync shows the progress of a run of a sync: on a terminal as one line that is redrawn, and elsewhere
+// as a line every few seconds. It is not safe for concurrent use.
+type Sync struct {
+	w io.Writer
+	// width is that of the terminal, 0 if w is none.
+	width        int
+	bytes, files meter
+	last         time.Time
+	drawn        bool
+}
+
+// NewSync returns a display for a run that is followed from now.
+func NewSync(w io.Writer, now time.Time) *Sync {
+	s := &Sync{w: w, last: now}
+	if f, ok := w.(*os.File); ok {
+		s.width, _, _ = term.GetSize(int(f.Fd()))
+		s.width = max(s.width, 0)
+	}
+	return s
+}
+
+// Show takes the newest state.
+func (s *Sync) Show(m *pb.Sync, now time.Time) {
+	s.bytes.observe(now, m.GetProgress().GetBytesDone())
+	s.files.observe(now, int64(m.GetProgress().GetFilesDone()))
+	switch passed := now.Sub(s.last); {
+	case s.width > 0 && passed >= BarInterval:
+		line := []rune(s.line(m))
+		fmt.Fprintf(s.w, "\r%s\x1b[K", string(line[:min(len(line), s.width-1)]))
+		s.last, s.drawn = now, true
+	case s.width == 0 && passed >= LineInterval:
+		fmt.Fprintln(s.w, s.line(m))
+		s.last = now
+	}
+}
+
+// Close removes the line from a terminal.
+func (s *Sync) Close() {
+	if s.drawn {
+		fmt.Fprint(s.w, "\r\x1b[K")
+	}
+}
+
+func (s *Sync) line(m *pb.Sync) string {
+	p, pace := m.GetProgress(), ""
+	switch {
+	case m.GetStatus() == pb.Sync_PAUSED:
+		pace = "paused"
+	case p.GetListing():
+		pace = terminal.List(s.rate(), "still listing")
+	case p.GetFilesDone() == p.GetFilesTotal() && m.GetPendingDeletions() > 0:
+		pace = fmt.Sprintf("%d to delete", m.GetPendingDeletions())
+	default:
+		pace = terminal.List(s.rate(), s.timeLeft(p))
+	}
+	return terminal.List(SyncAmount(p), pace, terminal.CountedIf(int(m.GetCounts().GetUnchanged()), "unchanged"),
+		terminal.CountedIf(int(m.GetCounts().GetFailed()), "failed"), terminal.Printable(m.GetReason()), ErrorText(m.GetError()))
+}
+
+func (s *Sync) rate() string {
+	if !s.bytes.known {
+		return ""
+	}
+	return rateText(&s.bytes)
+}
+
+// timeLeft goes by the bytes, and by the files where the listing has no sizes.
+func (s *Sync) timeLeft(p *pb.SyncProgress) string {
+	left := s.bytes.remaining(p.GetBytesTotal())
+	if p.GetBytesDone() == p.GetBytesTotal() {
+		left = s.files.remaining(int64(p.GetFilesTotal()))
+	}
+	if left < 0 {
+		return ""
+	}
+	return "ETA " + terminal.ShortDuration(left)
+}
+
+// SyncAmount is "120/2000 files, 450.0 MiB/1.0 GiB".
+func SyncAmount(p *pb.SyncProgress) string {
+	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), terminal.Bytes(p.GetBytesDone()), terminal.Bytes(p.GetBytesTotal()))
+}

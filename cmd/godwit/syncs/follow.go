@@ -1,0 +1,189 @@
+// Package syncs has the commands for syncs that exist, and follows a run to its end.
+package syncs
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"godwit/client"
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/progress"
+	"godwit/cmd/godwit/session"
+	"godwit/cmd/godwit/submit"
+	"godwit/cmd/godwit/terminal"
+	pb "godwit/protos/godwit/v1"
+)
+
+// pauseTimeout is how long an interrupted command tries to pause its run.
+const pauseTimeout = 5 * time.Second
+
+// Run creates a sync or replaces its settings, starts or resumes a run, follows that run unless the
+// command is detached, and prints the result. The error gives the exit code of the run.
+func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) error {
+	m, err := s.CreateSync(ctx, &pb.CreateSyncRequest{Sync: want, Replace: true, Run: true})
+	if err != nil {
+		return err
+	}
+	if secret := m.GetWebhook().GetSecret(); secret != "" {
+		fmt.Fprintf(j.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
+	}
+	return follower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args)}.finish(ctx, m)
+}
+
+// follower follows one run.
+type follower struct {
+	*submit.Job
+	s *session.Session
+	// works: without a server, the run proceeds because of this command.
+	works bool
+	// again is the command that resumes the run; "" for sync resume.
+	again string
+}
+
+// finish waits for the end of the run of m, and prints the result.
+func (f follower) finish(ctx context.Context, m *pb.Sync) error {
+	if f.Detached() {
+		return f.App.Print(m, func(w io.Writer) { fmt.Fprintln(w, terminal.Printable(m.GetName())) })
+	}
+	last, err := f.follow(ctx, m)
+	if err != nil {
+		if cli.StoppedWaiting(err) {
+			f.leave(ctx, m.GetName())
+		}
+		return err
+	}
+	if f.App.Format == cli.Table {
+		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
+			if err := printEntries(f.App, f.s.SyncEntries(ctx, m.GetName(), changes...)); err != nil {
+				return err
+			}
+		}
+		printFailures(f.App.Stderr, last)
+	}
+	if err := f.App.Print(last, func(w io.Writer) {
+		if !f.Quiet.Quiet && (last.GetError() == nil || last.GetProgress().GetFilesTotal() > 0) {
+			fmt.Fprintln(w, summary(last))
+		}
+	}); err != nil {
+		return err
+	}
+	return f.outcome(last)
+}
+
+// changes are the outcomes that change the destination.
+var changes = []pb.SyncEntry_Outcome{pb.SyncEntry_NEW, pb.SyncEntry_CHANGED, pb.SyncEntry_REPAIRED, pb.SyncEntry_DELETED}
+
+// follow shows progress until the run has ended, or cannot proceed without the user.
+func (f follower) follow(ctx context.Context, last *pb.Sync) (*pb.Sync, error) {
+	out := f.App.Stderr
+	if f.Quiet.Quiet || f.Quiet.NoProgress {
+		out = io.Discard
+	}
+	display := progress.NewSync(out, time.Now())
+	defer display.Close()
+	for m, err := range f.s.WatchSync(ctx, last.GetName(), last.GetRun()) {
+		if err != nil {
+			if ctx.Err() != nil {
+				err = context.Cause(ctx)
+			}
+			return last, err
+		}
+		last = m
+		switch {
+		case m.GetStatus() != pb.Sync_PAUSED:
+		case m.GetError() != nil, f.s.Hosting() && !f.works:
+			return m, nil
+		case f.s.Embedded() && f.works && !m.GetPaused(): // the process that ran the node has ended
+			if _, err := f.s.ResumeSync(ctx, m.GetName()); err != nil {
+				return m, err
+			}
+		}
+		if client.SyncActive(m) {
+			display.Show(m, time.Now())
+		}
+	}
+	return last, nil
+}
+
+// leave ends the work of an interrupted command, and says how to resume.
+func (f follower) leave(ctx context.Context, name string) {
+	hint := "The sync continues. To watch it: " + f.command("watch", name)
+	if f.s.Embedded() && f.works {
+		hint = "The sync is paused. To resume: " + f.resumeCommand(name)
+		if !f.s.Hosting() { // otherwise the run stops with the node
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pauseTimeout)
+			defer cancel()
+			_, _ = f.s.PauseSync(ctx, name) // the run may have ended
+		}
+	}
+	if !f.Quiet.Quiet && f.App.Format != cli.JSON {
+		fmt.Fprintln(f.App.Stderr, hint)
+	}
+}
+
+func (f follower) resumeCommand(name string) string {
+	if f.again != "" {
+		return f.again
+	}
+	return f.command("resume", name)
+}
+
+func (f follower) command(words ...string) string { return Command(&f.Target, words...) }
+
+// Command returns a godwit sync command line with the server or data folder of a target.
+func Command(t *session.Target, words ...string) string {
+	words = append([]string{"godwit", "sync"}, words...)
+	if len(t.Servers) > 0 {
+		words = append(words, "--server", strings.Join(t.Servers, ","))
+	} else if t.DataDir != "" {
+		words = append(words, "--data-dir", t.DataDir)
+	}
+	return terminal.QuoteAll(words)
+}
+
+// outcome returns the error for a run that has not completed.
+func (f follower) outcome(m *pb.Sync) error {
+	name := m.GetName()
+	switch m.GetStatus() {
+	case pb.Sync_COMPLETED:
+		return nil
+	case pb.Sync_IDLE:
+		return &failure.Error{Code: "state.conflict", Message: "the sync has not run yet", Advice: "To start a run: " + f.command("run", name)}
+	case pb.Sync_NEEDS_APPROVAL:
+		return &failure.Error{
+			Code: failure.CodeNeedsApproval, Message: "deletions wait for approval: " + m.GetReason(),
+			Advice: "To list them: " + f.command("report", name, "--only", "deleted") + "\n  To delete the files: " + f.command("approve", name),
+		}
+	case pb.Sync_INCOMPLETE:
+		e := &failure.Error{Code: failure.CodeSomeFailed, Message: "the sync is incomplete: " + problems(m)}
+		if m.GetCounts().GetFailed() > 0 {
+			e.Advice = "To list the files: " + f.command("report", name, "--only", "failed")
+		}
+		return e
+	case pb.Sync_CANCELED:
+		return &failure.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
+	}
+	if e := m.GetError(); e != nil {
+		return &failure.Error{Code: e.GetCode(), Message: e.GetMessage()}
+	}
+	return &failure.Error{Code: "state.conflict", Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
+}
+
+// problems says what keeps a run from being complete.
+func problems(m *pb.Sync) string {
+	var failed, unlisted, kept string
+	if n := int(m.GetCounts().GetFailed()); n > 0 {
+		failed = terminal.Counted(n, "file", "files") + " failed"
+	}
+	if n := int(m.GetUnlistedFolders()); n > 0 {
+		unlisted = terminal.Counted(n, "folder", "folders") + " could not be listed"
+	}
+	if n := int(m.GetPendingDeletions()); n > 0 {
+		kept = terminal.Counted(n, "file was", "files were") + " not deleted"
+	}
+	return terminal.List(failed, unlisted, kept)
+}

@@ -1,0 +1,266 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"log/slog"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// A watch reads its sync at intervals that grow from the first to the last of these times, so that a
+// short run ends without delay.
+const (
+	firstSyncPoll = 5 * time.Millisecond
+	lastSyncPoll  = 100 * time.Millisecond
+)
+
+// Syncs keeps syncs. Its errors are those of an [Engine]; an unknown name is sync.not_found.
+type Syncs interface {
+	// Create takes a normalized spec, and applies the access rules; see CreateSyncRequest.
+	Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error)
+	Get(ctx context.Context, name string) (*tree.State, error)
+	List(ctx context.Context, after string, limit int) (page []*tree.State, more bool, err error)
+	Run(ctx context.Context, name string, dryRun bool) (*tree.State, error)
+	Pause(ctx context.Context, name string) (*tree.State, error)
+	Resume(ctx context.Context, name string) (*tree.State, error)
+	Cancel(ctx context.Context, name string) (*tree.State, error)
+	Approve(ctx context.Context, name string) (*tree.State, error)
+	Delete(ctx context.Context, name string) error
+	// Report yields the entries of the last run, page by page: those with one of the outcomes, or all.
+	Report(ctx context.Context, name string, only []tree.Outcome) iter.Seq2[[]tree.Entry, error]
+	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
+	// if its content cannot be checked.
+	Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error]
+	// Failures groups the failures of the last run by code.
+	Failures(ctx context.Context, s *tree.State) ([]tree.Failure, error)
+}
+
+// syncService implements SyncService.
+type syncService struct {
+	*service
+	syncs Syncs
+}
+
+var _ godwitv1connect.SyncServiceHandler = syncService{}
+
+var (
+	// syncKind shows the current or last run, startedSync the run that a request has started.
+	syncKind = kind[*tree.State, pb.Sync]{tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
+		return translate.ToSync(s, runOf(s, 0))
+	}}
+	startedSync = kind[*tree.State, pb.Sync]{tree.CheckName, syncKind.name, func(s *tree.State) *pb.Sync {
+		return translate.ToSync(s, runOf(s, nextRun(s)))
+	}}
+)
+
+func nextRun(s *tree.State) int64 {
+	if last := s.Last(); last != nil {
+		return last.Number + 1
+	}
+	return 1
+}
+
+// runOf returns the run with a number, which may be a queued run. For 0 and for unknown numbers it
+// returns the current or last run, or nil.
+func runOf(s *tree.State, number int64) *tree.Run {
+	for i := range s.Runs {
+		if s.Runs[i].Number == number {
+			return &s.Runs[i]
+		}
+	}
+	if !s.Queued || s.Active() != nil && number != nextRun(s) {
+		return s.Last()
+	}
+	queued := &tree.Run{Number: nextRun(s), Status: tree.StatusRunning, Reason: "the run has not started yet"}
+	if s.Paused {
+		queued.Status = tree.StatusPaused
+	}
+	return queued
+}
+
+func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.CreateSyncRequest]) (*connect.Response[pb.Sync], error) {
+	if e := s.resolveSync(ctx, req.Msg.GetSync()); e != nil {
+		return nil, e
+	}
+	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), func(name string) string { return s.secretOf("webhook of sync " + name) })
+	if e != nil {
+		return nil, e
+	}
+	state, err := s.syncs.Create(ctx, &spec, req.Msg.GetReplace(), req.Msg.GetRun())
+	if errors.As(err, &e) {
+		err = translate.SyncField(e)
+	}
+	if err != nil {
+		return nil, err
+	}
+	m := startedSync.show(state)
+	if secret != "" && m.GetWebhook() != nil {
+		m.Webhook.Secret = secret
+	}
+	return connect.NewResponse(m), nil
+}
+
+// resolveSync resolves the remotes of a sync. The backup folder belongs to the destination's remote.
+func (s syncService) resolveSync(ctx context.Context, m *pb.Sync) *errcode.Error {
+	if e := s.resolveRemotes(ctx, m.GetTemplate(), "sync.template."); e != nil || m.GetBackupDir() == "" {
+		return e
+	}
+	remote := m.GetTemplate().GetDestination().GetRemote()
+	backup, e := s.resolveRemote(ctx, &pb.Endpoint{Url: m.GetBackupDir(), Remote: remote}, true, "sync.backupDir")
+	if e == nil && backup.GetRemote() != remote {
+		return errcode.Invalid(errcode.DestInvalid, "sync.backupDir", "the backup folder and the destination must have the same remote")
+	}
+	m.BackupDir = backup.GetUrl()
+	return e
+}
+
+func (s syncService) get(ctx context.Context, name string) (*tree.State, error) {
+	if e := tree.CheckName(name); e != nil {
+		return nil, e
+	}
+	return s.syncs.Get(ctx, name)
+}
+
+// detailed returns the message for a run, with the failed files if the run has ended.
+func (s syncService) detailed(ctx context.Context, state *tree.State, run *tree.Run) *pb.Sync {
+	m := translate.ToSync(state, run)
+	if m.GetCounts().GetFailed()+m.GetUnlistedFolders() == 0 || !run.Status.Ended() {
+		return m
+	}
+	ofRun := *state
+	ofRun.Runs = []tree.Run{*run}
+	failures, err := s.syncs.Failures(ctx, &ofRun)
+	if err != nil { // the counts still say that files have failed
+		s.log.WarnContext(ctx, "cannot read the report of a sync", slog.String("sync", m.GetName()), slog.Any("error", err))
+	}
+	m.Failures = translate.ToSyncFailures(failures)
+	return m
+}
+
+func (s syncService) GetSync(ctx context.Context, req *connect.Request[pb.GetSyncRequest]) (*connect.Response[pb.Sync], error) {
+	state, err := s.get(ctx, req.Msg.GetName())
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(s.detailed(ctx, state, runOf(state, 0))), nil
+}
+
+func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.ExplainSyncRequest]) (*connect.Response[pb.ExplainSyncResponse], error) {
+	state, err := s.get(ctx, req.Msg.GetName())
+	if err != nil {
+		return nil, err
+	}
+	run := runOf(state, 0)
+	return connect.NewResponse(&pb.ExplainSyncResponse{Sync: s.detailed(ctx, state, run), Reasons: translate.SyncReasons(state, run)}), nil
+}
+
+func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {
+	page, next, err := syncKind.page(ctx, s.pages, req.Msg, s.syncs.List, func(*tree.State) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&pb.ListSyncsResponse{Syncs: page, NextPageToken: next}), nil
+}
+
+func (s syncService) RunSync(ctx context.Context, req *connect.Request[pb.RunSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*tree.State, error) {
+		return s.syncs.Run(ctx, name, req.Msg.GetDryRun())
+	})
+}
+
+func (s syncService) PauseSync(ctx context.Context, req *connect.Request[pb.PauseSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return syncKind.call(ctx, req.Msg.GetName(), s.syncs.Pause)
+}
+
+func (s syncService) ResumeSync(ctx context.Context, req *connect.Request[pb.ResumeSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return syncKind.call(ctx, req.Msg.GetName(), s.syncs.Resume)
+}
+
+func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.CancelSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return syncKind.call(ctx, req.Msg.GetName(), s.syncs.Cancel)
+}
+
+func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
+	return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Approve)
+}
+
+func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.DeleteSyncRequest]) (*connect.Response[pb.DeleteSyncResponse], error) {
+	return connect.NewResponse(&pb.DeleteSyncResponse{}), syncKind.remove(ctx, req.Msg.GetName(), s.syncs.Delete)
+}
+
+func (s syncService) WatchSync(ctx context.Context, req *connect.Request[pb.WatchSyncRequest], stream *connect.ServerStream[pb.Sync]) error {
+	var last *pb.Sync
+	number := int64(req.Msg.GetRun())
+	for pause := firstSyncPoll; ; pause = min(pause*5/4, lastSyncPoll) {
+		state, err := s.get(ctx, req.Msg.GetName())
+		if err != nil {
+			return err
+		}
+		run := runOf(state, number)
+		if m := s.detailed(ctx, state, run); !proto.Equal(m, last) {
+			if err := stream.Send(m); err != nil {
+				return err
+			}
+			last = m
+		}
+		if run == nil || run.Status.Ended() {
+			return nil
+		}
+		number = run.Number
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[pb.ListSyncEntriesRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+	var only []tree.Outcome
+	for _, outcome := range req.Msg.GetOutcomes() {
+		if !translate.Named(outcome) {
+			return errcode.Invalid(errcode.Filter, "outcomes", "unknown outcome")
+		}
+		only = append(only, tree.Outcome(outcome)) // the numbers are the same
+	}
+	if e := tree.CheckName(req.Msg.GetName()); e != nil {
+		return e
+	}
+	return sendSyncEntries(s.syncs.Report(ctx, req.Msg.GetName(), only), stream)
+}
+
+func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+	if e := tree.CheckName(req.Msg.GetName()); e != nil {
+		return e
+	}
+	return sendSyncEntries(s.syncs.Verify(ctx, req.Msg.GetName(), req.Msg.GetContent()), stream)
+}
+
+func sendSyncEntries(pages iter.Seq2[[]tree.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+	for page, err := range pages {
+		if err != nil {
+			return err
+		}
+		for entries := range slices.Chunk(page, maxBatchEntries) {
+			m := &pb.ListSyncEntriesResponse{Entries: make([]*pb.SyncEntry, len(entries))}
+			for i := range entries {
+				m.Entries[i] = translate.ToSyncEntry(&entries[i])
+			}
+			if err := stream.Send(m); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,145 @@
+package translate
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/task"
+	"godwit/transfer/tree"
+)
+
+// ToSyncSpec reads and normalizes the settings of a sync. A webhook without a secret gets the secret
+// that secretOf returns for the name of the sync; made is that secret, or "".
+func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec tree.Spec, made string, e *errcode.Error) {
+	if m == nil {
+		return spec, "", Missing("sync")
+	}
+	if e := cmp.Or(
+		refuseOutputOnly(m, "sync", "status", "run", "counts", "progress", "failures", "error", "pending_deletions", "reason",
+			"create_time", "run_time", "finish_time", "success_time", "next_run_time", "task", "unlisted_folders", "paused", "node"),
+		knownWord(m.GetCompare(), "sync.compare"), knownWord(m.GetIfExists(), "sync.ifExists"),
+		knownWord(m.GetDelete(), "sync.delete"), knownWord(m.GetLinks(), "sync.links"),
+	); e != nil {
+		return spec, "", e
+	}
+	spec = tree.Spec{
+		Name: m.GetName(), Compare: tree.Comparison(Word(m.GetCompare(), "")), IfExists: request.IfExists(Word(m.GetIfExists(), "")),
+		Delete: tree.DeleteMode(Word(m.GetDelete(), "")), BackupDir: m.GetBackupDir(), Perms: m.GetPerms(), DryRun: m.GetDryRun(),
+		Cron: m.GetCron(), CompletionGroup: m.GetCompletionGroup(),
+	}
+	if m.GetLinks() != pb.Sync_SKIP {
+		spec.Links = tree.LinkMode(Word(m.GetLinks(), ""))
+	}
+	for _, read := range []func(*pb.Sync, *tree.Spec) *errcode.Error{readSyncTemplate, readSyncFilter, readMaxDelete, readSyncChecksums, n.readSyncEnd} {
+		if e := read(m, &spec); e != nil {
+			return spec, "", e
+		}
+	}
+	if spec.Every, e = toDuration(m.GetEvery(), "sync.every"); e != nil {
+		return spec, "", e
+	}
+	if spec, e = tree.Normalize(spec); e != nil {
+		return spec, "", SyncField(e)
+	}
+	if m.GetWebhook() != nil && m.GetWebhook().GetSecret() == "" {
+		made = secretOf(spec.Name)
+		spec.Task.Secret = made
+	}
+	return spec, made, nil
+}
+
+func readSyncTemplate(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+	t := m.GetTemplate()
+	switch {
+	case t == nil:
+		return Missing("sync.template")
+	case len(t.GetNotifications()) > 0:
+		return errcode.Invalid(errcode.Field, "sync.template.notifications", "notifications are a field of the sync")
+	}
+	if spec.Template, e = ToSpec(t); e != nil {
+		named := *e
+		named.Field = "sync.template." + strings.TrimPrefix(e.Field, "transfer.")
+		return &named
+	}
+	spec.Template.IfExists = request.IfExists(Word(t.GetIfExists(), ""))
+	return nil
+}
+
+func readSyncFilter(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+	f := m.GetFilter()
+	spec.Filter = tree.Filter{Include: f.GetInclude(), Exclude: f.GetExclude(), Files: f.GetFiles(), MinSize: f.GetMinSize(), MaxSize: f.GetMaxSize()}
+	if spec.Filter.MinAge, e = toDuration(f.GetMinAge(), "sync.filter.minAge"); e != nil {
+		return e
+	}
+	spec.Filter.MaxAge, e = toDuration(f.GetMaxAge(), "sync.filter.maxAge")
+	return e
+}
+
+func readMaxDelete(m *pb.Sync, spec *tree.Spec) *errcode.Error {
+	var err error
+	switch number, percent := strings.CutSuffix(m.GetMaxDelete(), "%"); {
+	case m.GetMaxDelete() == "":
+	case m.GetMaxDelete() == "off":
+		spec.MaxDelete.Off = true
+	case percent:
+		spec.MaxDelete.Percent = new(float64)
+		*spec.MaxDelete.Percent, err = strconv.ParseFloat(number, 64)
+	default:
+		spec.MaxDelete.Files = new(int64)
+		*spec.MaxDelete.Files, err = strconv.ParseInt(number, 10, 64)
+	}
+	if err != nil {
+		return errcode.Invalid(errcode.Limit, "sync.maxDelete", "the limit of deletions is a number of files, a percentage such as 25%%, or off")
+	}
+	return nil
+}
+
+func readSyncChecksums(m *pb.Sync, spec *tree.Spec) *errcode.Error {
+	spec.Checksums = make(map[string]content.Checksum, len(m.GetChecksums()))
+	for path, text := range m.GetChecksums() {
+		sum, e := content.ReadChecksum(text)
+		if e != nil {
+			return errcode.Invalid(e.Code, "sync.checksums", "%.80q: %s", path, e.Message)
+		}
+		spec.Checksums[path] = sum
+	}
+	return nil
+}
+
+// readSyncEnd reads the task and the notifications.
+func (n Names) readSyncEnd(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
+	if spec.Notifications, e = n.ToNotifications(m.GetNotifications(), "sync.notifications"); e != nil {
+		return e
+	}
+	switch {
+	case m.GetWebhook() != nil && m.GetExec() != "":
+		return errcode.Invalid(errcode.Field, "sync.exec", "a sync has one task: a webhook or a command")
+	case m.GetWebhook() != nil:
+		hook, e := ToHook(m.GetWebhook(), "sync.webhook")
+		hook.Secret = cmp.Or(hook.Secret, NewSecret()) // replaced when the name is known
+		spec.Task = &hook
+		return e
+	case m.GetExec() == "":
+	case n.Commands == nil || !n.Commands(m.GetExec()):
+		return errcode.Invalid(errcode.Command, "sync.exec", "this node's configuration names no such command")
+	default:
+		spec.Task = &task.Spec{Kind: task.Exec, Command: m.GetExec()}
+	}
+	return nil
+}
+
+// SyncField renames the field of an error to its path in a request that creates a sync.
+func SyncField(e *errcode.Error) *errcode.Error {
+	field, inTemplate := strings.CutPrefix(e.Field, "template.")
+	if !inTemplate {
+		return fieldOf(e, (*pb.Sync)(nil), "sync", nil)
+	}
+	inner := *e
+	inner.Field = field
+	return WithField(&inner, "sync.template.")
+}

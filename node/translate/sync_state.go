@@ -1,0 +1,184 @@
+package translate
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/tree"
+)
+
+var syncStatuses = map[tree.Status]pb.Sync_Status{
+	tree.StatusRunning: pb.Sync_RUNNING, tree.StatusPaused: pb.Sync_PAUSED, tree.StatusSucceeded: pb.Sync_COMPLETED,
+	tree.StatusHeld: pb.Sync_NEEDS_APPROVAL, tree.StatusIncomplete: pb.Sync_INCOMPLETE, tree.StatusFailed: pb.Sync_FAILED,
+	tree.StatusCanceled: pb.Sync_CANCELED,
+}
+
+// ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
+// message has no secrets.
+func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
+	m := syncSettings(&s.Spec)
+	m.CreateTime, m.SuccessTime, m.NextRunTime = moment(s.Created), moment(s.LastSuccess), moment(s.NextRun)
+	m.Status, m.Paused, m.Node, m.Counts = pb.Sync_IDLE, s.Paused, s.Node, &pb.SyncCounts{}
+	if run == nil {
+		return m
+	}
+	m.Status, m.Run, m.DryRun = syncStatuses[run.Status], int32(run.Number), m.GetDryRun() || run.DryRun
+	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), run.TaskID, validText(run.Reason)
+	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
+	files := func(o tree.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+	m.Counts = &pb.SyncCounts{
+		New: files(tree.New), Changed: files(tree.Changed), Repaired: files(tree.Repaired), Adopted: files(tree.Adopted),
+		Unchanged: files(tree.Unchanged), Deleted: files(tree.Deleted), Skipped: files(tree.Skipped), Vanished: files(tree.Vanished),
+		Failed: files(tree.Failed),
+	}
+	m.Progress = syncProgress(run)
+	if run.Err != nil {
+		m.Error = entryError(run.Err)
+	}
+	return m
+}
+
+// ToSyncFailures returns the messages for the failures of a run.
+func ToSyncFailures(failures []tree.Failure) (all []*pb.SyncFailure) {
+	for _, f := range failures {
+		all = append(all, &pb.SyncFailure{Error: entryError(f.Err), Count: int32(f.Count), Path: entryPath(f.Path)})
+	}
+	return all
+}
+
+// entryPath returns a path of a report, in which the root is a folder that may have failed.
+func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
+
+// entryError is ErrorMessage for an error that may quote a name from a listing.
+func entryError(e *errcode.Error) *pb.Error {
+	m := ErrorMessage(e)
+	m.Message = validText(m.GetMessage())
+	return m
+}
+
+func syncProgress(run *tree.Run) *pb.SyncProgress {
+	p := &pb.SyncProgress{Listing: !run.Planned && !run.Status.Ended()}
+	for _, outcome := range []tree.Outcome{tree.New, tree.Changed, tree.Repaired} {
+		p.FilesDone += int32(run.Counts.Done[outcome].Files)
+		p.BytesCopied += run.Counts.Done[outcome].Bytes
+	}
+	p.FilesDone += int32(run.Counts.Done[tree.Failed].Files)
+	p.FilesTotal, p.BytesTotal = p.GetFilesDone()+int32(run.Counts.Pending.Files), p.GetBytesCopied()+run.Counts.Pending.Bytes
+	p.BytesDone = p.GetBytesCopied() + run.InFlight
+	p.BytesTotal = max(p.GetBytesTotal(), p.GetBytesDone()) // some listings have no sizes
+	return p
+}
+
+func syncSettings(spec *tree.Spec) *pb.Sync {
+	f := &spec.Filter
+	m := &pb.Sync{
+		Name: spec.Name, Template: fromTemplate(&spec.Template),
+		Filter: &pb.SyncFilter{
+			Include: f.Include, Exclude: f.Exclude, MinSize: f.MinSize, MaxSize: f.MaxSize, MinAge: span(f.MinAge), MaxAge: span(f.MaxAge),
+		},
+		Compare:   enumValue[pb.Sync_Compare](pb.Sync_Compare_value, string(spec.Compare)),
+		IfExists:  enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
+		Delete:    pb.Sync_Delete(pb.Sync_Delete_value[string(spec.Delete)]),
+		Links:     max(pb.Sync_Links(pb.Sync_Links_value[string(spec.Links)]), pb.Sync_SKIP),
+		BackupDir: spec.BackupDir, Perms: spec.Perms, DryRun: spec.DryRun, Every: span(spec.Every), Cron: spec.Cron,
+		Notifications: fromNotifications(spec.Notifications), CompletionGroup: spec.CompletionGroup,
+	}
+	m.Template.Id = ""
+	switch limit := spec.MaxDelete; {
+	case limit.Off:
+		m.MaxDelete = "off"
+	case limit.Files != nil:
+		m.MaxDelete = fmt.Sprint(*limit.Files)
+	case limit.Percent != nil:
+		m.MaxDelete = fmt.Sprintf("%g%%", *limit.Percent)
+	}
+	if t := spec.Task; t != nil {
+		if m.Exec = t.Command; t.URL != "" {
+			m.Webhook = &pb.Webhook{Url: locator.RedactWebhook(t.URL)}
+		}
+	}
+	return m
+}
+
+// ToSyncEntry returns the message for an entry of a report, whose outcome is that of the reported run.
+func ToSyncEntry(e *tree.Entry) *pb.SyncEntry {
+	m := &pb.SyncEntry{
+		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != tree.NoAction,
+		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
+	}
+	source := e.Source
+	if source == nil && e.Synced != nil {
+		source = &e.Synced.Source
+		if e.Synced.HasCRC64 {
+			m.Crc64Nvme = fmt.Sprintf("%016x", e.Synced.CRC64)
+		}
+	}
+	if source != nil {
+		m.Etag = validText(source.ETag)
+		if modified := timestamppb.New(source.ModTime); !source.ModTime.IsZero() && modified.IsValid() {
+			m.ModTime = modified
+		}
+	}
+	if e.Err != nil {
+		m.Error = entryError(e.Err)
+	}
+	return m
+}
+
+// SyncReasons says what a sync is doing or waiting for, the most important sentence first.
+func SyncReasons(s *tree.State, run *tree.Run) []string {
+	var reasons []string
+	add := func(when bool, format string, args ...any) {
+		if when {
+			reasons = append(reasons, validText(fmt.Sprintf(format, args...)))
+		}
+	}
+	add(s.Paused, "The sync is paused; no run starts or proceeds until it is resumed.")
+	add(run == nil, "The sync has not run yet.")
+	if run != nil {
+		add(true, "Run %d %s.", run.Number, runActivity(run))
+		add(run.Reason != "", "Reason: %s.", run.Reason)
+		if run.Err != nil {
+			add(true, "Error: %s [%s]. %s", run.Err.Message, run.Err.Code, run.Err.Code.Info().Advice)
+		}
+		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
+	}
+	add(s.Queued, "Another run starts as soon as possible.")
+	add(!s.NextRun.IsZero(), "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))
+	add(s.Dropped > 0, "%d scheduled runs were omitted because a run was still waiting.", s.Dropped)
+	return reasons
+}
+
+func runActivity(run *tree.Run) string {
+	counts := &run.Counts
+	switch {
+	case run.Status == tree.StatusSucceeded && run.DryRun:
+		return "was a dry run, and has changed nothing"
+	case run.Status == tree.StatusSucceeded:
+		return "has completed: the destination has everything that was selected"
+	case run.Status == tree.StatusHeld:
+		return fmt.Sprintf("has copied everything, and waits for approval to delete %d files", counts.Deletable.Files)
+	case run.Status == tree.StatusIncomplete:
+		return fmt.Sprintf("is incomplete: %d files have failed, and %d folders could not be listed", counts.Done[tree.Failed].Files, run.GapCount)
+	case run.Status == tree.StatusFailed:
+		return "has failed"
+	case run.Status == tree.StatusCanceled:
+		return "was canceled"
+	case run.Status == tree.StatusPaused:
+		return fmt.Sprintf("is paused with %d files to do", counts.Pending.Files)
+	case run.Step == tree.StepDelete:
+		return fmt.Sprintf("is deleting %d files", counts.Deletable.Files)
+	case run.Step == tree.StepRetry:
+		return "is retrying the files that have failed"
+	case !run.Planned:
+		return fmt.Sprintf("has listed %d paths so far, and has %d files to do", run.Cursor.Paths, counts.Pending.Files)
+	}
+	return fmt.Sprintf("has listed all %d paths, and has %d files to do", run.Cursor.Paths, counts.Pending.Files)
+}
