@@ -6,6 +6,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
 	"godwit/storage/backend/ftp"
+	"godwit/storage/backend/hf"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/backend/sftp"
 	"godwit/storage/backend/web"
@@ -20,7 +21,7 @@ type SSH = callers.SSH
 
 // newResolver registers all backends with the settings of the node or of one command. Files is nil
 // if the node may use no files.
-func (n *Node) newResolver(routes *network.Routes, ssh SSH, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
+func (n *Node) newResolver(routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{Rules: n.checkURL, Remotes: n.remotes, Personal: n.role.foreground}
 	if files != nil {
@@ -29,6 +30,7 @@ func (n *Node) newResolver(routes *network.Routes, ssh SSH, objects *s3.Objects,
 	r.Register(s3backend.Driver(n.s3Config(config, objects)), "s3")
 	r.RegisterClient(web.New(routes), "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
+	r.RegisterClient(hf.New(routes, hub), "hf")
 	r.RegisterClient(ftp.New(config), "ftp", "ftps")
 	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
 	return r

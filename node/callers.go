@@ -14,6 +14,7 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/hf"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/storage/s3/aws"
@@ -25,7 +26,7 @@ import (
 func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
 	s := callers.Settings{
 		SSH:   SSH{User: cfg.SSH.User, Agent: callers.Absolute(cfg.SSH.Agent)},
-		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(),
+		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(), Hub: hf.FromEnvironment(),
 	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, callers.Absolute(path))
@@ -71,7 +72,7 @@ func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*
 	if err != nil {
 		objects = s3.Unusable(n.buffers, err)
 	}
-	return n.newResolver(routes, settings.SSH, objects, n.fileStore.WithUmask(settings.Umask)), nil
+	return n.newResolver(routes, settings.SSH, settings.Hub, objects, n.fileStore.WithUmask(settings.Umask)), nil
 }
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer

@@ -36,6 +36,7 @@ import (
 	"godwit/node/warm"
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/storage/backend/hf"
 	"godwit/storage/dir"
 	"godwit/storage/s3"
 	"godwit/transfer/errcode"
@@ -215,10 +216,13 @@ func (n *Node) openSource() error {
 		return err
 	}
 	var ssh SSH
+	var hub hf.Config
 	if !n.role.foreground {
 		ssh.KnownHosts = []string{n.cfg.KnownHosts}
+		hub = hf.FromEnvironment()
+		hub.Shared = true
 	}
-	n.routes, n.backends = routes, n.newResolver(routes, ssh, n.objects, n.fileStore)
+	n.routes, n.backends = routes, n.newResolver(routes, ssh, hub, n.objects, n.fileStore)
 	n.webhooks, err = webhook.New(config)
 	return err
 }

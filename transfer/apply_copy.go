@@ -72,7 +72,7 @@ func (m *machine) onSourceOpened(ev Opened) {
 	}
 	streamed := ev.Size == 0 || ev.Size > 0 && ev.Ranges && ev.Validator.Strong() && !m.openedWhole()
 	m.Gen = Generation{Number: max(m.Gen.Number, 1), Validator: ev.Validator, Warning: ev.PageErr, Resumable: streamed}
-	if !streamed || ev.Checksum.Algorithm == content.CRC64 {
+	if !streamed || ev.Checksum.Algorithm == content.CRC64 || locator.SchemeOf(m.Spec.Source).Hub {
 		m.Gen.ServerChecksum = ev.Checksum // another digest would cost reading the server twice
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -32,10 +33,11 @@ func (s *State) Digests() []string {
 // because the object cannot be read before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the server's digest can be compared without using fewer connections.
+// comparable reports whether the server's digest is compared: that of a hub always, and any other if
+// that needs no fewer connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256()
-	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64
+	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || locator.SchemeOf(m.SourceURL()).Hub
 }
 
 // compare returns an error if a digest differs from the declared one or, if none is declared, from

@@ -137,7 +137,7 @@ func encodeGeneration(b *recordpb.Generation, g *transfer.Generation) *recordpb.
 	b.Number, b.Source = int32(g.Number), int32(g.Source)
 	b.Etag, b.LastModified, b.Date = g.Validator.ETag, g.Validator.LastModified, Timestamp(g.Validator.Date)
 	b.Size, b.PartSize, b.Growing = sizeOf(g.Plan.Size), g.Plan.PartSize, g.Plan.Growing
-	b.Encoding, b.Resource = g.Validator.Encoding, g.Validator.Resource
+	b.Encoding, b.Resource, b.Revision = g.Validator.Encoding, g.Validator.Resource, g.Validator.Revision
 	b.Resumable, b.Mixed, b.Copied, b.Token = g.Resumable, g.Mixed, g.Copied, g.Token
 	b.ServerSide = g.ServerSide
 	b.Upload = &recordpb.Upload{Name: g.Upload.Name, Id: g.Upload.ID}
@@ -256,7 +256,7 @@ func decodeGeneration(b *recordpb.Generation) transfer.Generation {
 	}
 	g := transfer.Generation{
 		Number: int(b.Number), Source: int(b.Source),
-		Validator: content.Validator{ETag: b.Etag, LastModified: b.LastModified, Encoding: b.Encoding, Date: FromTimestamp(b.Date), Resource: b.Resource},
+		Validator: content.Validator{ETag: b.Etag, LastModified: b.LastModified, Encoding: b.Encoding, Date: FromTimestamp(b.Date), Resource: b.Resource, Revision: b.Revision},
 		Plan:      parts.Plan{PartSize: b.PartSize, Growing: b.Growing},
 		Resumable: b.Resumable, Mixed: b.Mixed, Copied: b.Copied, ServerSide: b.ServerSide, Token: b.Token,
 		Upload: transfer.UploadRef{Name: b.GetUpload().GetName(), ID: b.GetUpload().GetId()},

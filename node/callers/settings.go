@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"godwit/actors"
+	"godwit/storage/backend/hf"
 	"godwit/storage/s3/aws"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"
@@ -38,6 +39,8 @@ type Settings struct {
 	// AWSError is the reason why the AWS settings cannot be read, or "".
 	AWSError string
 	SSH      SSH
+	// Hub has the only secret among the settings, a token from the environment.
+	Hub hf.Config
 	// Netrc is the path of the file from which Secrets.Login reads.
 	Netrc string
 	Trust Trust
@@ -60,6 +63,9 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 	if usesSSH(spec) {
 		identities = append(identities, s.SSH)
 	}
+	if uses(spec, func(s locator.Scheme) bool { return s.Hub }) {
+		identities = append(identities, s.Hub.Endpoint, s.Hub.Token)
+	}
 	f := request.Fingerprint{Local: hash(s.Netrc, s.Trust, s.Umask)}
 	if identities != nil {
 		f.Identity = hash(identities...)
@@ -68,8 +74,12 @@ func (s *Settings) fingerprint(spec *request.Spec) request.Fingerprint {
 }
 
 func usesSSH(spec *request.Spec) bool {
-	overSSH := func(s locator.Scheme) bool { return s.SSH }
-	return actors.Uses(spec, overSSH) || slices.ContainsFunc(spec.Mirrors, locator.Where(overSSH))
+	return uses(spec, func(s locator.Scheme) bool { return s.SSH })
+}
+
+// uses reports whether a URL of a transfer, or a mirror, has a capability.
+func uses(spec *request.Spec, has func(locator.Scheme) bool) bool {
+	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, locator.Where(has))
 }
 
 func hash(values ...any) string {

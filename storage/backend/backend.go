@@ -123,6 +123,12 @@ type Lister interface {
 	List(ctx context.Context, dir Location, opts ListOptions) iter.Seq2[Info, error]
 }
 
+// Pinner is a Backend whose URLs may name a revision that moves, such as a branch.
+type Pinner interface {
+	// Pin returns the URL of a location at the revision that is current now.
+	Pin(ctx context.Context, at Location) (url string, err error)
+}
+
 // Remover is a Backend that removes files.
 type Remover interface {
 	// Remove removes a file, never a folder. A missing file is no error.

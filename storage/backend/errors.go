@@ -50,6 +50,11 @@ func StoreError(err error) *errcode.Error {
 	return e
 }
 
+// IsFolder returns the error for reading a folder as a file.
+func IsFolder() *errcode.Error {
+	return errcode.Errorf(errcode.Status, "the URL names a folder; name a file in it, or download all its files with get -r")
+}
+
 // AsError returns err as an error with a code.
 func AsError(err error) *errcode.Error {
 	var te *errcode.Error

@@ -45,6 +45,15 @@ const CRC64 = "crc64nvme"
 // CRC64Checksum returns a CRC-64/NVME as a checksum.
 func CRC64Checksum(sum uint64) Checksum { return Checksum{CRC64, fmt.Sprintf("%016x", sum)} }
 
+// gitBlob begins the name of the algorithm with which Git hashes a file. The size of the file follows,
+// because it is hashed before the content.
+const gitBlob = "git-blob/"
+
+// GitBlobChecksum returns the Git hash of a file of some size as a checksum.
+func GitBlobChecksum(size int64, digits string) Checksum {
+	return Checksum{fmt.Sprint(gitBlob, size), digits}
+}
+
 // serverAlgorithms are the algorithms of servers' digests, the cheapest first.
 var serverAlgorithms = append([]algorithm{
 	{CRC64, 8, nil},
@@ -73,6 +82,12 @@ type Digester struct {
 func NewDigester(names ...string) *Digester {
 	d := &Digester{names: names}
 	for _, name := range names {
+		if size, ok := strings.CutPrefix(name, gitBlob); ok {
+			h := sha1.New()
+			_, _ = h.Write([]byte("blob " + size + "\x00")) // never fails
+			d.hashes = append(d.hashes, h)
+			continue
+		}
 		i := slices.IndexFunc(serverAlgorithms, func(a algorithm) bool { return a.name == name })
 		d.hashes = append(d.hashes, serverAlgorithms[i].make())
 	}

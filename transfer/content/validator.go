@@ -22,6 +22,9 @@ type Validator struct {
 	// Resource identifies what the redirects of a request led to, or is NotRedirected. It is ""
 	// if unknown. Tags and dates tell the versions of one resource apart, and say nothing about two.
 	Resource string
+	// Revision is the commit that the content was read from, if its server has commits. Further ranges
+	// are read from it. Revisions are not compared: many have the same content.
+	Revision string
 }
 
 // NotRedirected is the Resource of a response that came from the requested URL.

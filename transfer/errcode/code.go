@@ -148,6 +148,9 @@ const (
 	SizeShort     Code = "size.short"
 	TooManyParts  Code = "size.too_many_parts"
 
+	HubDenied   Code = "hub.denied"
+	HubNotFound Code = "hub.not_found"
+
 	ListFailed   Code = "list.failed"
 	ListDenied   Code = "list.denied"
 	ListName     Code = "list.name"

@@ -142,6 +142,9 @@ var codeTable = [...]Info{
 	{SizeShort, Transient, "DISCONNECTED", exitFailed, 502, "Wait, or check the declared size and the source: it sends less."},
 	{TooManyParts, Refused, "BAD_REQUEST", exitUsage, 400, "Choose a larger part size, or leave it out."},
 
+	{HubDenied, Permanent, "FORBIDDEN", exitDenied, 403, "Set HF_TOKEN to a token that may read the repository; with --server, set it for the service."},
+	{HubNotFound, Permanent, "NOT_FOUND", exitNotFound, 404, "Check the name and the revision; the URL of a dataset begins with hf://datasets/."},
+
 	{ListFailed, Permanent, "UNKNOWN", exitFailed, 502, "Do not rely on this listing: entries may be missing."},
 	{ListDenied, Permanent, "FORBIDDEN", exitDenied, 403, "Check the login and the permissions of the folder; a web server must have its index pages turned on."},
 	{ListName, Permanent, "UNKNOWN", exitFailed, 502, "Rename the entry on the server: its name is not a safe relative path."},

@@ -42,6 +42,13 @@ func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 
 // normalizeFile is NormalizeRemote for a file server alone, folders included.
 func normalizeFile(raw, field string) (string, *errcode.Error) {
+	if SchemeOf(raw).Hub {
+		p, err := ParseRepoPath(raw, field)
+		if err != nil {
+			return "", err
+		}
+		return p.String(), nil
+	}
 	name, rest, _ := strings.Cut(raw, "://")
 	host, path, _ := strings.Cut(rest, "/")
 	if strings.ContainsAny(host, "?#") {

@@ -97,10 +97,15 @@ func BelowURL(folder, name string) string {
 }
 
 // NamesFolder reports whether a URL, which need not be valid or canonical, is that of a folder: its
-// path ends in a slash, or it names only a bucket.
+// path ends in a slash, or it names only a bucket or a repository.
 func NamesFolder(url string) bool {
 	if name, ok := ObjectName(url); ok && !strings.Contains(name, "/") {
 		return true
+	}
+	if SchemeOf(url).Hub {
+		if p, e := ParseRepoPath(url, ""); e == nil && p.Path == "" {
+			return true
+		}
 	}
 	path, _ := cutQuery(url)
 	return strings.HasSuffix(path, "/")

@@ -17,6 +17,7 @@ var schemes = []Scheme{
 	{Name: "ftps", Kind: FileServer, Port: 990, PlainPort: 21, TLS: true, Proxy: FTPProxy, Writes: AsStream, InPlace: true, Lists: true, Removes: true, Connections: 3, typeCode: true},
 	{Name: "webdav", Kind: FileServer, Port: 80, Over: "http", Proxy: HTTPProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
 	{Name: "webdavs", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Writes: AsStream, Lists: true, Removes: true, Format: 4},
+	{Name: "hf", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Hub: true, Lists: true, Format: 4},
 }
 
 // aliases are other spellings of schemes. An alias without a port means the PlainPort.
@@ -39,6 +40,9 @@ type Scheme struct {
 	TLS bool
 	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
 	SSH bool
+	// Hub means that URLs name a repository, as [RepoPath] says, on the server that the settings name.
+	// The hub has a hash of every file, which is checked even if that slows a transfer down.
+	Hub bool
 	// Proxy is the setting that applies unless there is a proxy for everything.
 	Proxy Proxy
 	// Connections is the automatic limit for connections to one file where they are expensive: a login

@@ -111,6 +111,8 @@ func normalizeRoot(root string) (string, *errcode.Error) {
 	switch {
 	case e != nil:
 		return "", e
+	case folder.Scheme.Hub:
+		return "", errcode.Invalid(errcode.URLScheme, "url", "a repository cannot be a remote; use its URL, with HF_TOKEN and HF_ENDPOINT")
 	case folder.Scheme.TakesHTTPOptions() && strings.ContainsAny(root, "?#"):
 		return "", errcode.Invalid(errcode.URLInvalid, "url", "the URL of a remote has no query and no fragment")
 	case hasDotSegment(folder.String()):

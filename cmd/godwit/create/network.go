@@ -148,7 +148,7 @@ func (f *networkFlags) apply(t *pb.Transfer) {
 	bare, userinfo := locator.CutLogin(remote.GetUrl())
 	remote.Url = bare
 	credentials := cmp.Or(f.user, userinfo)
-	if u, err := url.Parse(bare); credentials == "" && err == nil {
+	if u, err := url.Parse(bare); credentials == "" && err == nil && !locator.SchemeOf(bare).Hub {
 		credentials = f.netrc.Login(u.Hostname(), true)
 	}
 	t.Headers = f.cookies.Add(login.Add(t.GetHeaders(), credentials), bare)

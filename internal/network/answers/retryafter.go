@@ -9,11 +9,12 @@ import (
 
 // RetryAfter is how long a Retry-After value asks to wait: seconds or a date,
 // limited to most, 0 when it says nothing understood. A date is counted from the
-// server's own date, if it sent one, so that its clock does not matter.
+// server's own date, if it sent one, so that its clock does not matter. Without
+// Retry-After, the exhausted quotas of a RateLimit header count.
 func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
 	v := strings.TrimSpace(h.Get("Retry-After"))
 	if v == "" {
-		return 0
+		return rateLimitReset(h, most)
 	}
 	if strings.Trim(v, "0123456789") == "" {
 		seconds, err := strconv.ParseInt(v, 10, 64)
@@ -30,4 +31,22 @@ func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration 
 		now = date
 	}
 	return min(max(at.Sub(now), 0), most)
+}
+
+// rateLimitReset returns the time until all exhausted quotas of a header such as
+// `RateLimit: "api";r=0;t=55` are renewed (draft-ietf-httpapi-ratelimit-headers), limited to most.
+func rateLimitReset(h http.Header, most time.Duration) (wait time.Duration) {
+	for quota := range strings.SplitSeq(strings.Join(h.Values("Ratelimit"), ","), ",") {
+		exhausted, seconds := false, int64(0)
+		for parameter := range strings.SplitSeq(strings.ReplaceAll(quota, " ", ""), ";") {
+			exhausted = exhausted || parameter == "r=0"
+			if value, ok := strings.CutPrefix(parameter, "t="); ok {
+				seconds, _ = Number(value)
+			}
+		}
+		if exhausted {
+			wait = max(wait, time.Duration(min(seconds, int64(most/time.Second)))*time.Second)
+		}
+	}
+	return wait
 }

@@ -36,7 +36,7 @@ func (p Place) testStat(t *testing.T) {
 		name, want := fmt.Sprint("stat/", size), noise(1, size)
 		p.Files.Put(t, name, want, longAgo)
 		info := p.stat(t, name)
-		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() != p.NoVersions ||
+		if info.Size != int64(size) || info.Dir || info.Precision <= 0 || info.ModTime.IsZero() != (p.NoVersions || p.Commits) ||
 			keepsTimes && !p.NoVersions && !info.ModTime.Equal(longAgo) {
 			t.Errorf("Stat(%q) = %+v", name, info)
 		}
@@ -117,7 +117,11 @@ func (p Place) testChanged(t *testing.T) {
 		must(t, err)
 		p.Files.Put(t, name, noise(4, next.size), next.modified)
 		second, got, err := p.read(t, p.rangeOf(name, r.Info(), size/2, size/2))
-		if err == nil {
+		if p.Commits {
+			if err != nil || !bytes.Equal(got, noise(3, size)[size/2:]) {
+				t.Errorf("%s: got %d bytes that are not those of the first version, %v", name, len(got), err)
+			}
+		} else if err == nil {
 			// An HTTP server may send the whole new version, which is then labeled as that.
 			if second.Offset != 0 || second.Size == r.Size && second.Validator.Same(r.Validator) {
 				t.Errorf("%s: %d bytes of the new version were delivered as a range of the old one", name, len(got))

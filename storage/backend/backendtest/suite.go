@@ -35,6 +35,8 @@ type Place struct {
 	// NoVersions describes a server that reports neither times nor entity tags. The backend must not
 	// claim to know a version then, so that no download is resumed.
 	NoVersions bool
+	// Commits describes a server that reports no times, and keeps the earlier versions of a file.
+	Commits bool
 }
 
 // Files reads and writes the files of a Place. Names are relative, with slashes and without escapes.

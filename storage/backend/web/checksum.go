@@ -41,6 +41,13 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	return content.ServerChecksum(sums)
 }
 
+// linkedChecksum returns the SHA-256 that a redirect of a Hugging Face hub announces for its target,
+// or the zero value.
+func linkedChecksum(h http.Header) content.Checksum {
+	sum, _ := content.DecodeChecksum("sha256", strings.Trim(h.Get("X-Linked-Etag"), `"`))
+	return sum
+}
+
 // digests are by the names of their algorithms.
 type digests map[string][]byte
 

@@ -28,11 +28,13 @@ type Client struct {
 	backend.StreamWriter
 	routes *network.Routes
 	config network.Config
+	// rangeLength is boundedRange, except in tests.
+	rangeLength int64
 }
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{StreamWriter: protocol.New(routes), routes: routes, config: routes.Config()}
+	return &Client{StreamWriter: protocol.New(routes), routes: routes, config: routes.Config(), rangeLength: boundedRange}
 }
 
 // Close closes the idle connections.
@@ -46,11 +48,23 @@ func (c *Client) Close() { c.routes.Close() }
 // which makes the server compare. Other requests do without: some servers answer
 // it with everything.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	return c.OpenObserved(ctx, req, nil)
+}
+
+// OpenObserved is [Client.Open] that calls observe, before it returns, for each response of the
+// origin that the credentials are for, including redirects and refusals.
+func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe func(status int, header http.Header)) (*backend.Response, error) {
 	first, e := begin(&req)
 	if e != nil {
 		return nil, e
 	}
+	first.observe = observe
 	r, e := c.follow(ctx, &req, first)
+	if e != nil && refusesOpenRange(&req, e) {
+		if r := c.openBounded(ctx, req, first); r != nil {
+			return r, nil
+		}
+	}
 	if e != nil && errors.Is(e.Err, errUnlabeled) && req.Validator.IfRange() != "" {
 		first.ifRange = true
 		r, e = c.follow(ctx, &req, first)
@@ -112,6 +126,9 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(err, h.url)
 		}
 		status := x.Response.StatusCode
+		if h.observe != nil && h.trusted {
+			h.observe(status, x.Response.Header)
+		}
 		if !answers.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
 			resource := resourceOf(requested, h.url)
 			r, e := c.accept(req, &h, x, resource)
@@ -127,6 +144,7 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			return nil, network.OpenError(errcode.Errorf(errcode.RedirectMany,
 				"the server redirected more than %d times", max(c.config.MaxRedirects, 0)), h.url)
 		}
+		h.linked = cmp.Or(linkedChecksum(x.Response.Header), h.linked)
 		h.cookies.SetCookies(h.url, x.Response.Cookies())
 		next, e := h.next(status, x.Response.Header["Location"])
 		if e != nil {
@@ -221,7 +239,9 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 		return nil, network.OpenError(e, h.url)
 	}
 	r.Shown = answers.Shown(h.url, x.Response.StatusCode, header)
-	r.Checksum = checksumOf(header, r)
+	if r.Checksum = checksumOf(header, r); h.linked.Digits != "" && r.Validator.Encoding == "" {
+		r.Checksum = h.linked
+	}
 	config := c.config
 	if !r.Ranges || !r.Validator.Strong() {
 		// Nothing could go on where this answer is given up.

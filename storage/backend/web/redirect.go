@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"godwit/internal/network/location"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
@@ -27,6 +28,10 @@ type hop struct {
 	ifRange bool
 	// cookies are those that the chain has set so far.
 	cookies http.CookieJar
+	// linked is the checksum that a redirect has announced for its target.
+	linked content.Checksum
+	// observe, if not nil, is called for the responses to trusted hops.
+	observe func(status int, header http.Header)
 }
 
 // leadsOn tells that an answer with another status of the same class names a URL

@@ -77,7 +77,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	if err != nil {
 		e := web.FileError(err)
 		if mayBeFolder(e.Status) && c.isFolder(ctx, at, home) {
-			e = folderError()
+			e = backend.IsFolder()
 		}
 		return nil, e
 	}
@@ -85,7 +85,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Shown.ActualURL, "/")) {
 		info, e := c.describeFor(ctx, at, home)
 		if e == nil && info.Dir {
-			e = folderError()
+			e = backend.IsFolder()
 		}
 		if e != nil {
 			_ = r.Body.Close() // the content is not wanted
@@ -108,10 +108,6 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, home string)
 	return e == nil && info.Dir
 }
 
-func folderError() *errcode.Error {
-	return errcode.Errorf(errcode.Status, "the URL names a folder; name a file in it")
-}
-
 // Remove implements [backend.Remover]. It looks first, because DELETE of a folder removes everything
 // in it.
 func (c *Client) Remove(ctx context.Context, at backend.Location) error {
@@ -122,7 +118,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	case e != nil:
 		return e
 	case info.Dir:
-		return folderError()
+		return backend.IsFolder()
 	}
 	if e := c.delete(ctx, at); e != nil {
 		return e

@@ -2959,7 +2959,9 @@ type Generation struct {
 	// The version of the spooled content of a copy between two servers; absent if there is none.
 	SpoolPin *Pin `protobuf:"bytes,30,opt,name=spool_pin,json=spoolPin,proto3" json:"spool_pin,omitempty"`
 	// The server of the destination copies the content. The parts have no checksums.
-	ServerSide    bool `protobuf:"varint,31,opt,name=server_side,json=serverSide,proto3" json:"server_side,omitempty"`
+	ServerSide bool `protobuf:"varint,31,opt,name=server_side,json=serverSide,proto3" json:"server_side,omitempty"`
+	// The commit that the content is read from, if its server has commits.
+	Revision      string `protobuf:"bytes,40,opt,name=revision,proto3" json:"revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3160,6 +3162,13 @@ func (x *Generation) GetServerSide() bool {
 		return x.ServerSide
 	}
 	return false
+}
+
+func (x *Generation) GetRevision() string {
+	if x != nil {
+		return x.Revision
+	}
+	return ""
 }
 
 type Upload struct {
@@ -5264,7 +5273,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05crc64\x18\x05 \x01(\x06R\x05crc64\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xaa\x06\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xc6\x06\n" +
 	"\n" +
 	"Generation\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x12\n" +
@@ -5292,7 +5301,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\awarning\x18\x16 \x01(\v2\x17.godwit.record.v1.ErrorR\awarning\x122\n" +
 	"\tspool_pin\x18\x1e \x01(\v2\x15.godwit.record.v1.PinR\bspoolPin\x12\x1f\n" +
 	"\vserver_side\x18\x1f \x01(\bR\n" +
-	"serverSideB\a\n" +
+	"serverSide\x12\x1a\n" +
+	"\brevision\x18( \x01(\tR\brevisionB\a\n" +
 	"\x05_size\",\n" +
 	"\x06Upload\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +

@@ -1,0 +1,204 @@
+// Package hf is the backend of the Hugging Face Hub and its mirrors, for hf:// URLs. It only reads.
+//
+// Files come from /ID/resolve/REVISION/PATH, which may redirect to a CDN. The version of a file is
+// its hash in the repository, whatever the CDN calls it: the SHA-256 of a file in LFS, and the Git
+// blob hash of any other. A validator also names its commit, so that later ranges do not depend on
+// a branch that moves.
+package hf
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"godwit/internal/network"
+	"godwit/internal/network/answers"
+	"godwit/storage/backend"
+	"godwit/storage/backend/web"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+const defaultRevision = "main"
+
+// Client is the backend of one hub. It is safe for concurrent use.
+type Client struct {
+	web    *web.Client
+	config Config
+}
+
+var (
+	_ backend.Client = (*Client)(nil)
+	_ backend.Lister = (*Client)(nil)
+	_ backend.Pinner = (*Client)(nil)
+)
+
+// New returns a Client that reaches the hub by these routes.
+func New(routes *network.Routes, config Config) *Client {
+	return &Client{web: web.New(routes), config: config}
+}
+
+// Close closes the idle connections.
+func (c *Client) Close() { c.web.Close() }
+
+// Stat implements [backend.Backend].
+func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
+	return backend.StatByHead(ctx, c, at)
+}
+
+// Open implements [backend.Backend]. Every response has the checksum of the whole file.
+func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	file, e := locator.ParseRepoPath(req.URL, "url")
+	if e != nil {
+		return nil, e
+	}
+	if locator.NamesFolder(req.URL) {
+		return nil, backend.IsFolder()
+	}
+	pinned := file
+	pinned.Revision = cmp.Or(req.Validator.Revision, file.Revision)
+	r, e := c.open(ctx, req, pinned)
+	if e != nil && e.Code == errcode.HubNotFound && pinned != file {
+		r, e = c.open(ctx, req, file) // the history was rewritten, and the file may be the same
+	}
+	if e != nil {
+		return nil, e
+	}
+	if want := req.Validator.ETag; want != "" && want != r.Validator.ETag || req.Size >= 0 && req.Size != r.Size {
+		_ = r.Body.Close() // the content is not wanted
+		return nil, backend.Changed("the hub has another hash for it")
+	}
+	return r, nil
+}
+
+// open requests a file at one revision.
+func (c *Client) open(ctx context.Context, req backend.Request, file locator.RepoPath) (*backend.Response, *errcode.Error) {
+	at := backend.Location{URL: req.URL, Headers: req.Headers, Network: req.Network}
+	prefix := "/" + file.Type + "/"
+	if file.Type == "models" {
+		prefix = "/"
+	}
+	get, e := c.request(at, prefix+file.ID+"/resolve/"+revisionOf(file)+"/"+escape(file.Path))
+	if e != nil {
+		return nil, e
+	}
+	get.Offset, get.Length, get.Whole, get.Unprotected = req.Offset, req.Length, req.Whole, req.Unprotected
+	describes := req.DescribesOnly()
+	if describes { // a CDN may refuse HEAD
+		get.Offset, get.Length, get.Whole = 0, 1, false
+	}
+	r, header, e := c.send(ctx, get, file)
+	if e != nil {
+		if e.Code == errcode.SourceMissing && c.isFolder(ctx, at, file) {
+			e = backend.IsFolder()
+		}
+		return nil, e
+	}
+	if e = c.identify(ctx, at, file, r, header); e != nil || describes {
+		_ = r.Body.Close() // the content is not wanted
+		r.Body, r.Length = http.NoBody, 0
+	}
+	if e != nil {
+		return nil, e
+	}
+	return r, nil
+}
+
+// identify replaces what a CDN says about a file with what the hub says.
+func (c *Client) identify(ctx context.Context, at backend.Location, file locator.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
+	commit := header.Get("X-Repo-Commit")
+	if !isCommit(commit) {
+		return notHub("the response names no commit")
+	}
+	size, ok := answers.Number(header.Get("X-Linked-Size"))
+	if !ok {
+		size = r.Size
+	}
+	sum := checksumOf(cmp.Or(header.Get("X-Linked-Etag"), header.Get("Etag")), size)
+	if sum.Digits == "" || size < 0 {
+		file.Revision = commit
+		listed, e := c.lookUp(ctx, at, file)
+		if e != nil {
+			return e
+		}
+		if size, sum = listed.Size, checksumOf(listed.ETag, listed.Size); sum.Digits == "" {
+			return notHub("the file has no hash")
+		}
+	}
+	if r.Size >= 0 && r.Size != size {
+		return errcode.Errorf(errcode.Mismatch, "the server sends %d bytes for a file of %d bytes", r.Size, size)
+	}
+	if r.Size < 0 {
+		r.Length = content.UnknownSize
+	}
+	r.Size, r.Checksum, r.ModTime = size, sum, time.Time{}
+	r.Validator = content.Validator{ETag: `"` + sum.Digits + `"`, Date: r.Validator.Date, Resource: content.NotRedirected, Revision: commit}
+	r.Shown.ActualURL = locator.RedactURL(at.URL)
+	return nil
+}
+
+// checksumOf returns the checksum that an entity tag of the hub stands for, or the zero value.
+func checksumOf(etag string, size int64) content.Checksum {
+	switch sum, _ := content.ReadChecksum(strings.Trim(strings.TrimPrefix(etag, "W/"), `"`)); sum.Algorithm {
+	case "sha256":
+		return sum
+	case "sha1":
+		return content.GitBlobChecksum(size, sum.Digits)
+	}
+	return content.Checksum{}
+}
+
+func isCommit(revision string) bool {
+	return len(revision) == 40 && strings.Trim(revision, "0123456789abcdef") == ""
+}
+
+func revisionOf(p locator.RepoPath) string {
+	return url.PathEscape(cmp.Or(p.Revision, defaultRevision))
+}
+
+func escape(path string) string { return locator.BelowURL("", path) }
+
+// request returns a request for a path of the hub. A login of the location takes precedence over the
+// configured token. Package web sends neither to another origin.
+func (c *Client) request(at backend.Location, path string) (backend.Request, *errcode.Error) {
+	endpoint, e := c.config.endpoint()
+	if e != nil {
+		return backend.Request{}, e
+	}
+	at.URL = endpoint + path
+	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, remote.Header.IsAuthorization) {
+		if c.config.Shared {
+			// With a proxy, a CA or a Host header of their own, callers could read the token.
+			at.Headers, at.Network = nil, remote.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
+		}
+		at.Headers = append(slices.Clip(at.Headers), remote.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})
+	}
+	at.Headers = append(slices.Clip(at.Headers), remote.Header{Name: "Accept-Encoding", Value: "identity"})
+	return at.Request(), nil
+}
+
+// send makes a request about a repository. It also returns the headers of the hub's own responses,
+// of which later ones take precedence.
+func (c *Client) send(ctx context.Context, req backend.Request, about locator.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
+	all, lastStatus := http.Header{}, 0
+	r, err := c.web.OpenObserved(ctx, req, func(status int, header http.Header) {
+		for name, values := range header {
+			all[name] = values
+		}
+		lastStatus = status
+	})
+	if err == nil {
+		return r, all, nil
+	}
+	e := backend.AsError(err)
+	if e.Status != 0 && e.Status == lastStatus { // else the error is that of a CDN
+		e = explain(e, all, about, slices.ContainsFunc(req.Headers, remote.Header.IsAuthorization))
+	}
+	return nil, nil, e
+}

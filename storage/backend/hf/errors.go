@@ -1,0 +1,52 @@
+package hf
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// explain returns the error for a refusal of the hub. Only a missing entry is source.not_found: a
+// repository that has become invisible must not pass for files that were deleted. The hub's own
+// message is not shown, because a server could repeat the token in it.
+func explain(refusal *errcode.Error, header http.Header, p locator.RepoPath, hasToken bool) *errcode.Error {
+	e := *refusal
+	set := func(code errcode.Code, format string, args ...any) {
+		e.Code, e.Message = code, fmt.Sprintf(format, args...)
+	}
+	switch code, message := header.Get("X-Error-Code"), header.Get("X-Error-Message"); {
+	case e.Status == http.StatusTooManyRequests && hasToken:
+		e.Message = "the rate limit of the hub is reached"
+	case e.Status == http.StatusTooManyRequests:
+		e.Message = "the rate limit of the hub is reached; requests with HF_TOKEN have a higher limit"
+	case code == "EntryNotFound":
+		set(errcode.SourceMissing, "%s has no file or folder %q", p.ID, p.Path)
+	case code == "RevisionNotFound":
+		set(errcode.HubNotFound, "%s has no branch, tag or commit %q", p.ID, cmp.Or(p.Revision, defaultRevision))
+	case code == "GatedRepo" && hasToken:
+		set(errcode.HubDenied, "%s is gated, and the token has no access: accept the conditions on the repository's page, and allow the token to read gated repositories", p.ID)
+	case code == "GatedRepo":
+		set(errcode.HubDenied, "%s is gated: accept the conditions on the repository's page, and set HF_TOKEN", p.ID)
+	case message == "Access to this resource is disabled.":
+		set(errcode.HubDenied, "the hub has disabled %s", p.ID)
+	case e.Status == http.StatusUnauthorized && hasToken && code != "RepoNotFound":
+		set(errcode.HubDenied, "the hub refuses the token; it may be mistyped, expired or revoked")
+	case code == "RepoNotFound", e.Status == http.StatusUnauthorized, e.Status == http.StatusNotFound:
+		private := "it is private and needs HF_TOKEN"
+		if hasToken {
+			private = "the token may not read it"
+		}
+		set(errcode.HubNotFound, "%s is not among the %s of the hub, or %s", p.ID, p.Type, private)
+	case e.Status == http.StatusForbidden:
+		set(errcode.HubDenied, "the hub denies access to %s; check the permissions of the token", p.ID)
+	}
+	return &e
+}
+
+// notHub returns the error for a response that lacks what a hub sends.
+func notHub(what string) *errcode.Error {
+	return errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT names a Hugging Face hub", what)
+}

@@ -1,0 +1,256 @@
+// Package hftest is a Hugging Face hub with a CDN, for tests. It follows the requests, headers and
+// error codes that the hub's Python client and its documentation describe.
+package hftest
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha1"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+const (
+	// Model and Dataset are the repositories of a Hub. Both have the same files.
+	Model, Dataset = "Org/model", "Org/data"
+	// Token is the only token that a Hub accepts.
+	Token = "hf_test_token"
+	// LFSSize is the size from which files are in LFS and come from the CDN.
+	LFSSize = 1000
+	// pageSize is small, so that most listings have several pages.
+	pageSize = 3
+)
+
+// Faults are the ways in which a Hub refuses or misbehaves.
+type Faults struct {
+	// Private repositories are invisible without the token. Gated ones can be listed, but not read.
+	Private, Gated bool
+	// Damaged files have a wrong last byte.
+	Damaged bool
+	// NoHashes leaves the hashes out of the responses for files.
+	NoHashes bool
+	// NoOpenRanges makes the CDN refuse requests without a bounded range.
+	NoOpenRanges bool
+	// Before, if not nil, is called first for each request to the hub, and returns true if it has responded.
+	Before func(http.ResponseWriter, *http.Request) bool
+}
+
+// Hub is a running hub.
+type Hub struct {
+	// URL is the endpoint.
+	URL string
+	cdn string
+
+	mu      sync.Mutex // guards the fields below
+	faults  Faults
+	head    string
+	commits map[string]map[string][]byte
+	blobs   map[string][]byte
+}
+
+// New starts a hub with empty repositories. The test fails if a token reaches the CDN.
+func New(t testing.TB) *Hub {
+	h := &Hub{commits: map[string]map[string][]byte{}, blobs: map[string][]byte{}}
+	h.Commit(nil)
+	hub := httptest.NewServer(http.HandlerFunc(h.serveHub))
+	cdn := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "" {
+			t.Error("the CDN has received credentials")
+		}
+		h.serveCDN(w, r)
+	}))
+	t.Cleanup(hub.Close)
+	t.Cleanup(cdn.Close)
+	h.URL, h.cdn = hub.URL, cdn.URL
+	return h
+}
+
+// Set replaces the faults.
+func (h *Hub) Set(f Faults) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.faults = f
+}
+
+// Commit adds or replaces files on the branch main, and returns the commit.
+func (h *Hub) Commit(files map[string][]byte) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	all := map[string][]byte{}
+	maps.Copy(all, h.commits[h.head])
+	for name, content := range files {
+		all[name], h.blobs[hashOf(content)] = content, content
+	}
+	h.head = fmt.Sprintf("%x", sha1.Sum([]byte(h.head)))
+	h.commits[h.head] = all
+	return h.head
+}
+
+// Squash forgets all commits but the last.
+func (h *Hub) Squash() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.commits = map[string]map[string][]byte{h.head: h.commits[h.head]}
+}
+
+func gitHash(content []byte) string {
+	return fmt.Sprintf("%x", sha1.Sum(fmt.Appendf(nil, "blob %d\x00%s", len(content), content)))
+}
+
+func hashOf(content []byte) string {
+	if len(content) < LFSSize {
+		return gitHash(content)
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(content))
+}
+
+func (h *Hub) currentFaults() Faults {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.faults
+}
+
+// at returns the commit and the files of a revision; nil if there is none.
+func (h *Hub) at(revision string) (string, map[string][]byte) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if revision == "main" || revision == "refs/pr/1" {
+		revision = h.head
+	}
+	return revision, h.commits[revision]
+}
+
+var route = regexp.MustCompile(`^/(?:api/(models/[^/]+/[^/]+|datasets/[^/]+/[^/]+)/(revision|tree)|((?:datasets/)?[^/]+/[^/]+)/(resolve))/([^/]+)/?(.*)$`)
+
+func refuse(w http.ResponseWriter, status int, code string) {
+	w.Header().Set("X-Error-Code", code)
+	w.WriteHeader(status)
+}
+
+func (h *Hub) serveHub(w http.ResponseWriter, r *http.Request) {
+	f, m := h.currentFaults(), route.FindStringSubmatch(r.URL.EscapedPath())
+	if f.Before != nil && f.Before(w, r) {
+		return
+	}
+	if m == nil {
+		http.NotFound(w, r)
+		return
+	}
+	repo, action, login := strings.TrimPrefix(m[1]+m[3], "models/"), m[2]+m[4], r.Header.Get("Authorization")
+	revision, _ := url.PathUnescape(m[5])
+	path, _ := url.PathUnescape(m[6])
+	commit, files := h.at(revision)
+	exists := repo == Model || repo == "datasets/"+Dataset
+	switch {
+	case login != "" && login != "Bearer "+Token:
+		w.Header().Set("X-Error-Message", "Invalid credentials in Authorization header")
+		w.WriteHeader(http.StatusUnauthorized)
+	case login == "" && (!exists || f.Private):
+		w.WriteHeader(http.StatusUnauthorized)
+	case !exists:
+		refuse(w, http.StatusNotFound, "RepoNotFound")
+	case files == nil:
+		refuse(w, http.StatusNotFound, "RevisionNotFound")
+	case action == "revision":
+		_ = json.NewEncoder(w).Encode(map[string]string{"id": repo, "sha": commit})
+	case action == "tree":
+		h.serveTree(w, r, files, path)
+	case f.Gated && login == "":
+		refuse(w, http.StatusUnauthorized, "GatedRepo")
+	default:
+		w.Header().Set("X-Repo-Commit", commit)
+		h.serveFile(w, r, files, path)
+	}
+}
+
+func (h *Hub) serveFile(w http.ResponseWriter, r *http.Request, files map[string][]byte, path string) {
+	content, found := files[path]
+	if !found {
+		refuse(w, http.StatusNotFound, "EntryNotFound")
+		return
+	}
+	header := "Etag"
+	if len(content) >= LFSSize {
+		header = "X-Linked-Etag"
+		w.Header().Set("X-Linked-Size", strconv.Itoa(len(content)))
+	}
+	if !h.currentFaults().NoHashes {
+		w.Header().Set(header, `"`+hashOf(content)+`"`)
+	}
+	if len(content) >= LFSSize {
+		http.Redirect(w, r, h.cdn+"/"+hashOf(content)+"?Signature=signed", http.StatusFound)
+		return
+	}
+	h.serveContent(w, r, content)
+}
+
+func (h *Hub) serveCDN(w http.ResponseWriter, r *http.Request) {
+	h.mu.Lock()
+	content := h.blobs[r.URL.Path[1:]]
+	h.mu.Unlock()
+	if wanted := r.Header.Get("Range"); h.currentFaults().NoOpenRanges && (wanted == "" || strings.HasSuffix(wanted, "-")) {
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	w.Header().Set("Etag", `"cdn-`+r.URL.Path[1:9]+`"`)
+	h.serveContent(w, r, content)
+}
+
+func (h *Hub) serveContent(w http.ResponseWriter, r *http.Request, content []byte) {
+	if h.currentFaults().Damaged && len(content) > 0 {
+		content = slices.Clone(content)
+		content[len(content)-1]++
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+}
+
+// serveTree responds with a page of a listing, in which folders come first.
+func (h *Hub) serveTree(w http.ResponseWriter, r *http.Request, files map[string][]byte, dir string) {
+	query, prefix := r.URL.Query(), strings.TrimPrefix(dir+"/", "/")
+	recursive, found := strings.EqualFold(query.Get("recursive"), "true"), map[string]map[string]any{}
+	for path, content := range files {
+		if !strings.HasPrefix(path, prefix) {
+			continue
+		}
+		found[path] = map[string]any{"type": "file", "path": path, "size": len(content), "oid": gitHash(content)}
+		if len(content) >= LFSSize {
+			found[path]["oid"], found[path]["lfs"] = gitHash([]byte("pointer")), map[string]any{"oid": hashOf(content), "size": len(content), "pointerSize": 134}
+		}
+		for i := len(prefix); i < len(path); i++ {
+			if path[i] == '/' {
+				found[path[:i]] = map[string]any{"type": "directory", "path": path[:i], "size": 0, "oid": gitHash(nil)}
+			}
+		}
+	}
+	if len(found) == 0 && dir != "" {
+		refuse(w, http.StatusNotFound, "EntryNotFound")
+		return
+	}
+	paths := slices.SortedFunc(maps.Keys(found), func(a, b string) int {
+		return cmp.Or(cmp.Compare(found[a]["type"].(string), found[b]["type"].(string)), cmp.Compare(a, b))
+	})
+	paths = slices.DeleteFunc(paths, func(path string) bool { return !recursive && strings.Contains(path[len(prefix):], "/") })
+	start, _ := strconv.Atoi(query.Get("cursor"))
+	if start+pageSize < len(paths) {
+		query.Set("cursor", strconv.Itoa(start+pageSize))
+		w.Header().Set("Link", fmt.Sprintf(`<%s%s?%s>; rel="next"`, h.URL, r.URL.EscapedPath(), query.Encode()))
+	}
+	page := []map[string]any{}
+	for _, path := range paths[min(start, len(paths)):min(start+pageSize, len(paths))] {
+		page = append(page, found[path])
+	}
+	_ = json.NewEncoder(w).Encode(page)
+}

@@ -1,0 +1,232 @@
+package hf
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"iter"
+	"net/http"
+	"path"
+	"regexp"
+	"strings"
+	"time"
+
+	"godwit/storage/backend"
+	"godwit/storage/backend/walk"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+const (
+	// maxPage bounds a response of the API, in bytes. A page of 1,000 entries has about 300 KB.
+	maxPage = 32 << 20
+	// attempts is how often a page is requested if the errors are transient.
+	attempts   = 3
+	retryDelay = 200 * time.Millisecond
+	// maxWait is the window of the hub's rate limits. A listing waits that long, because a listing
+	// that starts over would reach the limit again.
+	maxWait = 5 * time.Minute
+)
+
+// Pin implements [backend.Pinner].
+func (c *Client) Pin(ctx context.Context, at backend.Location) (string, error) {
+	p, e := locator.ParseRepoPath(at.URL, "url")
+	if e == nil {
+		p, e = c.pin(ctx, at, p)
+	}
+	if e != nil {
+		return "", e
+	}
+	return p.String(), nil
+}
+
+// pin replaces the revision of a path with its commit.
+func (c *Client) pin(ctx context.Context, at backend.Location, p locator.RepoPath) (locator.RepoPath, *errcode.Error) {
+	if isCommit(p.Revision) {
+		return p, nil
+	}
+	var info struct {
+		SHA string `json:"sha"`
+	}
+	if _, e := c.call(ctx, at, p, "/revision/"+revisionOf(p)+"?expand=sha", &info); e != nil {
+		return p, e
+	}
+	if !isCommit(info.SHA) {
+		return p, notHub("the response names no commit")
+	}
+	p.Revision = info.SHA
+	return p, nil
+}
+
+// List implements [backend.Lister]. All pages are those of one commit. The hub lists folders before
+// files, so the whole listing is sorted before its first entry.
+func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
+	opts.SortFirst = true
+	return walk.Keys(func(ctx context.Context, _ string) iter.Seq2[backend.Info, error] {
+		return func(yield func(backend.Info, error) bool) {
+			dir, e := locator.ParseRepoPath(at.URL, "url")
+			if e == nil {
+				dir, e = c.pin(ctx, at, dir)
+			}
+			if e == nil {
+				e = c.readTree(ctx, at, dir, opts.Recursive, func(info backend.Info) bool { return yield(info, nil) })
+			}
+			if e != nil {
+				yield(backend.Info{}, e)
+			}
+		}
+	}).List(ctx, opts)
+}
+
+// treeEntry is an entry of a page of the tree.
+type treeEntry struct {
+	Type string `json:"type"`
+	// Path is relative to the repository.
+	Path string `json:"path"`
+	Size *int64 `json:"size"`
+	// OID is the Git hash. Of a file in LFS it is that of the pointer.
+	OID string `json:"oid"`
+	LFS *struct {
+		OID string `json:"oid"`
+	} `json:"lfs"`
+}
+
+// info describes an entry of the folder with a prefix.
+func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
+	name, below := strings.CutPrefix(t.Path, prefix)
+	switch {
+	case t.Path+"/" == prefix && t.Type == "file":
+		return backend.Info{}, errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
+	case !below || name == "":
+		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists an entry of another folder")
+	case t.Type == "directory":
+		return backend.Info{Path: name + "/", Dir: true, Size: content.UnknownSize}, nil
+	case t.Type != "file" || t.Size == nil || *t.Size < 0:
+		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists %q without a known type and size", name)
+	}
+	info, hash := backend.Info{Path: name, Size: *t.Size}, t.OID
+	if t.LFS != nil {
+		hash = t.LFS.OID // masked in a gated repository without access
+	}
+	if sum := checksumOf(hash, info.Size); sum.Digits != "" {
+		info.ETag = `"` + sum.Digits + `"`
+	}
+	return info, nil
+}
+
+// readTree calls each for the entries of a folder, in the hub's order, until each returns false.
+func (c *Client) readTree(ctx context.Context, at backend.Location, dir locator.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
+	route, prefix, query := "/tree/"+revisionOf(dir), "", "recursive=false"
+	if folder := strings.TrimSuffix(dir.Path, "/"); folder != "" {
+		route, prefix = route+"/"+escape(folder), folder+"/"
+	}
+	if recursive {
+		query = "recursive=true"
+	}
+	for seen := map[string]bool{}; query != ""; {
+		if seen[query] {
+			return errcode.Errorf(errcode.ListFailed, "the hub repeats a page of the listing")
+		}
+		seen[query] = true
+		var page []treeEntry
+		header, e := c.call(ctx, at, dir, route+"?"+query, &page)
+		if e != nil {
+			return e
+		}
+		if page == nil {
+			return notHub("the response is no listing")
+		}
+		for i := range page {
+			if info, e := page[i].info(prefix); e != nil || !each(info) {
+				return e
+			}
+		}
+		if query, e = nextQuery(header); e != nil {
+			return e
+		}
+	}
+	return nil
+}
+
+var (
+	link     = regexp.MustCompile(`<([^>]*)>([^<]*)`)
+	nextLink = regexp.MustCompile(`(?i)\brel\s*=\s*"?next\b`)
+)
+
+// nextQuery returns the query of the next page (RFC 8288), or "" after the last page. The rest of the
+// link is ignored, because mirrors pass on links to the hub that they copy.
+func nextQuery(header http.Header) (string, *errcode.Error) {
+	for _, m := range link.FindAllStringSubmatch(strings.Join(header.Values("Link"), ","), -1) {
+		if !nextLink.MatchString(m[2]) {
+			continue
+		}
+		if _, query, _ := strings.Cut(m[1], "?"); query != "" {
+			return query, nil
+		}
+		return "", errcode.Errorf(errcode.ListFailed, "the link to the next page of the listing has no cursor")
+	}
+	return "", nil
+}
+
+// isFolder reports whether a path that is no file is a folder.
+func (c *Client) isFolder(ctx context.Context, at backend.Location, p locator.RepoPath) (found bool) {
+	_ = c.readTree(ctx, at, p, false, func(backend.Info) bool { // after an error nothing is found
+		found = true
+		return false
+	})
+	return found
+}
+
+// lookUp finds a file in the listing of its folder.
+func (c *Client) lookUp(ctx context.Context, at backend.Location, file locator.RepoPath) (found backend.Info, e *errcode.Error) {
+	dir, name := file, ""
+	dir.Path, name = path.Split(file.Path)
+	e = c.readTree(ctx, at, dir, false, func(info backend.Info) bool {
+		if info.Path == name {
+			found = info
+		}
+		return found.Path == ""
+	})
+	return found, e
+}
+
+// call decodes a response of the API of a repository, and repeats the request after transient errors.
+func (c *Client) call(ctx context.Context, at backend.Location, p locator.RepoPath, route string, result any) (http.Header, *errcode.Error) {
+	req, e := c.request(at, "/api/"+p.Type+"/"+p.ID+route)
+	if e != nil {
+		return nil, e
+	}
+	req.Whole = true
+	for attempt := 1; ; attempt++ {
+		header, e := c.callOnce(ctx, req, p, result)
+		if e == nil || !e.Code.Retryable() || attempt == attempts || e.RetryAfter > maxWait {
+			return header, e
+		}
+		select {
+		case <-time.After(max(retryDelay*time.Duration(attempt-1), e.RetryAfter)):
+		case <-ctx.Done():
+			return nil, e
+		}
+	}
+}
+
+func (c *Client) callOnce(ctx context.Context, req backend.Request, p locator.RepoPath, result any) (http.Header, *errcode.Error) {
+	r, header, e := c.send(ctx, req, p)
+	if e != nil {
+		return nil, e
+	}
+	defer func() { _ = r.Body.Close() }()
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxPage))
+	if err != nil {
+		return nil, backend.AsError(err)
+	}
+	if !strings.HasPrefix(r.Shown.ActualURL, locator.OriginOf(req.URL)+"/") {
+		// The link to the next page would be lost.
+		return nil, notHub("the API redirects to " + locator.OriginOf(r.Shown.ActualURL))
+	}
+	if json.Unmarshal(body, result) != nil {
+		return nil, notHub("the response is not the expected JSON")
+	}
+	return header, nil
+}
