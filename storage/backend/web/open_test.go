@@ -353,7 +353,7 @@ func TestStatusSaysWhenToComeBack(t *testing.T) {
 	} {
 		o := webtest.New(t, webtest.Options{
 			Size:     testSize,
-			Behavior: webtest.Behavior{Status: status, StatusTimes: 1, RetryAfter: "120"},
+			Behavior: webtest.Behavior{Status: status, StatusTimes: 2, RetryAfter: "120"},
 		})
 		_, _, err := fetch(t, newClient(t, o), first(o.URL("/f")))
 		var e *errcode.Error
