@@ -97,7 +97,7 @@ type CompleteOptions struct {
 	// Complete returns ErrExists when there is one that is not ours.
 	Replace bool
 	// TrustServer leaves the protection of an existing object to the server alone. It is for probes
-	// of the server.
+	// of the server, and for names that a listing has shown to be free.
 	TrustServer bool
 	// Check verifies the parts again before they are published, where the store would not do so by
 	// itself; ErrPartLost if one has changed. It is for callers that did not write the parts just
@@ -105,6 +105,8 @@ type CompleteOptions struct {
 	Check bool
 	// ModTime is set on the result where the store can, when not zero.
 	ModTime time.Time
+	// Mode, if not nil, has the permissions of a local file.
+	Mode *fs.FileMode
 	// Header and ContentType are those of BeginOptions.
 	Header      http.Header
 	ContentType string
@@ -190,7 +192,7 @@ type ObjectStore interface {
 	// no object with our Token is there; ErrPartLost when a part is missing or
 	// differs.
 	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (ObjectInfo, error)
-	// Put publishes a whole object of at most Limits.MaxPut bytes without an upload. Repeating it
+	// Put publishes a whole object that fits into memory without an upload. Repeating it
 	// after it happened returns the same object; ErrExists as with Complete. Without content (nil) it
 	// only confirms an earlier Put: ErrNoUpload if there was none.
 	Put(ctx context.Context, name string, content []byte, opts CompleteOptions) (ObjectInfo, error)

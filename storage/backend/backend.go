@@ -56,9 +56,7 @@ type Info struct {
 	// ETag changes whenever the content changes; "" if the server reports none.
 	ETag string
 
-	// Only Stat sets the fields below.
-
-	// Validator, passed to Open, requests this version.
+	// Validator, passed to Open, requests this version. Only Stat sets it.
 	Validator content.Validator
 	// Changed is when anything about a local file changed last, and Mode has its permissions. Both
 	// are zero for other places.
@@ -108,6 +106,9 @@ type ListOptions struct {
 	Skip func(path string) bool
 	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
 	SortFirst bool
+	// FollowLinks lists the targets of local links in their place. A link that is broken, leads out of
+	// the listed folder or forms a loop is listed as a link.
+	FollowLinks bool
 }
 
 // Lister is a Backend that lists folders.

@@ -36,6 +36,8 @@ type Objects struct {
 	buffers *storage.BufferPool
 	syncs   *dirSync
 	folders *folders
+	// top is the folder below which no link is followed; "" for none.
+	top string
 	// umask applies to new files and folders. The system applies ownUmask, that of the process.
 	umask, ownUmask fs.FileMode
 	// noXattr makes the store behave as on a file system without extended

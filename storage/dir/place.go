@@ -32,12 +32,11 @@ func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 	if p.folder = o.folders.acquire(p.path); p.folder != nil {
 		return p, nil
 	}
-	root, err := o.openPath(p.path, create)
-	if isEscape(err) {
-		if target, inside := o.resolveLinks(p.path); inside {
-			root, err = o.openPath(target, create)
-		}
+	open := o.openFollowing
+	if o.top != "" {
+		open = o.openBelow
 	}
+	root, err := open(p.path, create)
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +45,17 @@ func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 	}
 	o.folders.add(p.path, p.folder)
 	return p, nil
+}
+
+// openFollowing opens a folder, and follows the links that stay inside its root.
+func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
+	root, err := o.openPath(path, create)
+	if isEscape(err) {
+		if target, inside := o.resolveLinks(path); inside {
+			return o.openPath(target, create)
+		}
+	}
+	return root, err
 }
 
 // resolveLinks returns the path to which the symbolic links in a path lead, and whether that stays

@@ -195,6 +195,9 @@ func (c *completion) trim(size int64) error {
 // give.
 func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
 	const owner = 0o700
+	if c.opts.Mode != nil {
+		return c.opts.Mode.Perm()
+	}
 	if replaced == nil {
 		return newFileMode &^ c.o.umask
 	}

@@ -92,18 +92,22 @@ func (f *wholeFile) fail(err error) {
 // writeWhole writes the partial file.
 func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
 	const create = os.O_RDWR | os.O_CREATE | os.O_EXCL
-	file, err := c.openFile(c.up.ID, create, mode)
+	first := mode
+	if c.opts.Mode != nil {
+		first |= 0o200 // setting the token needs the permission to write
+	}
+	file, err := c.openFile(c.up.ID, create, first)
 	if errors.Is(err, fs.ErrExist) { // an attempt before a crash has left it
 		if err := c.remove(c.up.ID); err != nil {
 			return err
 		}
-		file, err = c.openFile(c.up.ID, create, mode)
+		file, err = c.openFile(c.up.ID, create, first)
 	}
 	if err != nil {
 		return err
 	}
 	c.file = file
-	if c.o.withheld(mode) != 0 {
+	if c.o.withheld(mode) != 0 && c.opts.Mode == nil {
 		if err := file.Chmod(mode); err != nil {
 			return err
 		}
@@ -111,5 +115,8 @@ func (c *completion) writeWhole(content []byte, mode fs.FileMode) error {
 	if _, err := file.Write(content); err != nil {
 		return err
 	}
-	return c.setMetadata()
+	if err := c.setMetadata(); err != nil || c.opts.Mode == nil {
+		return err
+	}
+	return file.Chmod(mode)
 }

@@ -72,7 +72,11 @@ func (o *Objects) openObject(ctx context.Context, op, name string) (*os.File, st
 		return nil, storage.ObjectInfo{}, err
 	}
 	defer p.Close()
-	f, err := p.OpenFile(p.base, os.O_RDONLY|nonBlock, 0)
+	open := p.OpenFile
+	if o.top != "" {
+		open = p.openFile
+	}
+	f, err := open(p.base, os.O_RDONLY|nonBlock, 0)
 	if isEscape(err) { // a link that leaves the folder
 		if target, inside := o.resolveLinks(name); inside {
 			f, err = o.openTarget(target)
@@ -110,17 +114,22 @@ func ETag(info fs.FileInfo) string {
 	return fmt.Sprintf("%x-%x-%x-%x", inode, info.Size(), info.ModTime().UnixNano(), changed)
 }
 
+// Changed returns the time of the last change of a file, of any kind.
+func Changed(info fs.FileInfo) time.Time {
+	_, changed := identity(info)
+	return time.Unix(0, changed)
+}
+
 // describe returns the description of a published file.
 func (o *Objects) describe(f *os.File, info fs.FileInfo) storage.ObjectInfo {
 	token, err := o.token(f, info.Size())
 	if err != nil {
 		token = ""
 	}
-	_, changed := identity(info)
 	return storage.ObjectInfo{
 		Size:    info.Size(),
 		ModTime: info.ModTime(),
-		Changed: time.Unix(0, changed),
+		Changed: Changed(info),
 		Mode:    info.Mode().Perm(),
 		ETag:    ETag(info),
 		Token:   token,

@@ -14,6 +14,9 @@ type Backend struct {
 	files *dir.Objects
 }
 
+// Files returns the store of the backend.
+func (b *Backend) Files() *dir.Objects { return b.files }
+
 // New returns the backend for a store of files.
 func New(files *dir.Objects) *Backend {
 	return &Backend{Backend: objects.Backend{Store: files, Precision: time.Nanosecond}, files: files}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"iter"
+	"time"
 
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -19,8 +20,19 @@ import (
 func (b *Backend) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	top := objects.Name(at.URL)
 	return walk.Tree{ReportsLinks: true, ReadDir: func(ctx context.Context, below string, add func(backend.Info) error) error {
-		err := b.files.ReadDir(ctx, top, below, func(info fs.FileInfo, target string) error {
-			return add(b.entry(info, target))
+		folder := below
+		if opts.FollowLinks {
+			folder = resolve(top, below)
+		}
+		err := b.files.ReadDir(ctx, top, folder, func(info fs.FileInfo, target string) error {
+			entry := Describe(info, target)
+			if entry.Link && opts.FollowLinks {
+				if to := follow(top, below, info.Name()); to != nil {
+					entry = Describe(to, "")
+					entry.Path = info.Name()
+				}
+			}
+			return add(entry)
 		})
 		switch kind := storage.KindOf(err); {
 		case err == nil, kind == storage.ErrNotFound && below != "" && b.exists(ctx, top): // removed meanwhile
@@ -42,11 +54,13 @@ func (b *Backend) exists(ctx context.Context, top string) bool {
 	return errors.Is(b.files.ReadDir(ctx, top, "", func(fs.FileInfo, string) error { return fs.ErrExist }), fs.ErrExist)
 }
 
-func (b *Backend) entry(info fs.FileInfo, target string) backend.Info {
-	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: b.Precision}
+// Describe converts the description of a file. Target is the text of a link.
+func Describe(info fs.FileInfo, target string) backend.Info {
+	entry := backend.Info{Path: info.Name(), Size: content.UnknownSize, ModTime: info.ModTime(), Precision: time.Nanosecond}
 	switch info.Mode().Type() {
 	case 0:
 		entry.Size, entry.ETag = info.Size(), dir.ETag(info)
+		entry.Changed, entry.Mode = dir.Changed(info), info.Mode().Perm()
 	case fs.ModeDir:
 		entry.Dir = true
 	case fs.ModeSymlink:

@@ -1,0 +1,188 @@
+package mirror
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"mime"
+	"path"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// copy carries out the action Copy. The action stays pending for a large file.
+func (t *task) copy(ctx context.Context) error {
+	switch {
+	case t.Source.Kind == tree.Link:
+		return t.copyLink(ctx)
+	case t.Source.Size > tree.LargeFile:
+		return t.prepareLarge(ctx)
+	}
+	if copied, err := t.copyOnServer(ctx); copied || err != nil {
+		return err
+	}
+	r, err := t.openSource(ctx)
+	if err != nil {
+		return t.sourceFailed(ctx, err)
+	}
+	if r.version.Size < 0 || r.version.Size > tree.LargeFile {
+		r.close()
+		t.Source = new(recorded(t.Source, r.version))
+		return t.prepareLarge(ctx)
+	}
+	data, err := r.readAll(ctx)
+	if r.close(); err != nil {
+		return t.sourceFailed(ctx, err)
+	}
+	defer buffers.Put(data)
+	if t.destination.files != nil {
+		t.disconnect()
+	}
+	written, err := t.write(ctx, data, r)
+	if isExists(err) {
+		written, err = t.existing(ctx, r)
+	}
+	if err == nil {
+		t.succeed(r, written)
+	}
+	return err
+}
+
+func (t *task) write(ctx context.Context, data []byte, from *reader) (tree.Version, error) {
+	if err := t.makeRoom(ctx); err != nil {
+		return tree.Version{}, err
+	}
+	x, replace := t.destination, t.Destination != nil
+	if x.store != nil {
+		return t.put(ctx, data, from, replace)
+	}
+	err := x.send(ctx, t.Path, t.token, from.version, replace, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
+	})
+	if err != nil {
+		return tree.Version{}, err
+	}
+	return x.written(ctx, t.Path)
+}
+
+// succeed ends the entry for a source that was read to its end.
+func (t *task) succeed(source *reader, destination tree.Version) {
+	synced := t.rules.InSync(recorded(t.Source, source.version), destination)
+	synced.CRC64, synced.HasCRC64 = source.crc.Sum64(), true
+	t.Succeed(t.Outcome, synced)
+}
+
+// makeRoom asks the guard, backs up the destination, and removes a local link that a file replaces.
+func (t *task) makeRoom(ctx context.Context) error {
+	if err := t.guard(ctx); err != nil || t.Destination == nil {
+		return err
+	}
+	if t.Destination.Kind == tree.Special {
+		return errcode.Errorf(errcode.DestExists, "the destination is a device, a pipe or a socket")
+	}
+	x := t.destination
+	if t.backup == nil && (x.files == nil || t.Destination.Kind != tree.Link) {
+		return nil
+	}
+	now, err := x.stat(ctx, t.Path)
+	if err != nil || now == nil {
+		return err
+	}
+	// After an interruption the destination may be the new file, which must not replace the backup.
+	if t.backup != nil && (!t.doubt || matches(t.Destination, now)) {
+		if err := t.backUp(ctx, now); err != nil {
+			return err
+		}
+	}
+	if x.files != nil && now.Kind == tree.Link && t.Source.Kind != tree.Link {
+		return x.files.Unlink(ctx, x.name(t.Path))
+	}
+	return nil
+}
+
+func (t *task) copyLink(ctx context.Context) error {
+	x := t.destination
+	if x.files == nil || t.Source.ETag == "" {
+		return errcode.Errorf(errcode.PathInvalid, "links can be kept only between local folders")
+	}
+	if err := t.makeRoom(ctx); err != nil {
+		return err
+	}
+	if err := x.files.PutLink(ctx, x.name(t.Path), t.Source.ETag, t.token, t.Destination != nil); err != nil {
+		return err
+	}
+	t.Succeed(t.Outcome, t.rules.InSync(*t.Source, *t.Source))
+	return nil
+}
+
+// copyOnServer lets an S3 server copy the file, if both ends are on that server and nothing needs the
+// content. After a refusal the content is copied as usual.
+func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
+	copier, ok := t.destination.Backend.(backend.Copier)
+	if !ok || !t.source.scheme.HasBuckets() || t.source.folder.Account != t.destination.folder.Account || t.Source.ETag == "" ||
+		t.spec.Checksums[t.Path].Algorithm != "" || t.spec.Template.RateLimit > 0 || t.noServerCopy.Load() || t.doubt {
+		return false, nil
+	}
+	if err := t.makeRoom(ctx); err != nil {
+		return false, err
+	}
+	from := storage.CopySource{Name: t.source.name(t.Path), ETag: t.Source.ETag}
+	info, err := copier.CopyFile(ctx, from, t.destination.name(t.Path), storage.CompleteOptions{
+		Token: t.token, Size: t.Source.Size, NoCRC64: true, Replace: t.Destination != nil, TrustServer: true,
+		Header: t.header, ContentType: mime.TypeByExtension(path.Ext(t.Path)),
+	})
+	if err != nil || info.ETag == "" {
+		if errors.Is(err, storage.ErrUnsupported) || errors.Is(err, storage.ErrNotPermitted) {
+			t.noServerCopy.Store(true)
+		}
+		t.doubt = true
+		return false, nil
+	}
+	t.succeedUnread(info)
+	return true, nil
+}
+
+// succeedUnread ends the entry for an object that has the listed version of the source, or a later one.
+func (t *task) succeedUnread(info storage.ObjectInfo) {
+	synced := t.rules.InSync(*t.Source, t.destination.objectVersion(info))
+	synced.CRC64, synced.HasCRC64 = info.CRC64, info.HasCRC64
+	t.Succeed(t.Outcome, synced)
+}
+
+// recover removes the leftovers of an earlier attempt, and ends the entry if that attempt has
+// published the file. File servers keep no token, so their files are written again.
+func (t *task) recover(ctx context.Context) error {
+	x := t.destination
+	if err := t.guard(ctx); err != nil {
+		return err
+	}
+	if err := x.discard(ctx, t.Path, t.token); err != nil || x.store == nil || t.Action != tree.Copy || t.Source.Kind != tree.Regular {
+		return err
+	}
+	info, err := x.store.Stat(ctx, x.name(t.Path))
+	if err != nil || info.Token != t.token || t.Source.Size >= 0 && info.Size != t.Source.Size {
+		return nil //nolint:nilerr // copying reports the error
+	}
+	if x.files != nil {
+		// A local file keeps its token when somebody writes to it, but gets a new time.
+		if !info.ModTime.Before(t.rules.Started) && !info.ModTime.Truncate(t.Source.Precision).Equal(t.Source.ModTime) {
+			return nil
+		}
+		if err := t.checkSpelling(ctx); err != nil {
+			return err
+		}
+		if info.CRC64, err = t.VerifyContent(ctx, t.Path); err != nil {
+			return err
+		}
+		if err := x.files.SyncFolder(x.name(t.Path)); err != nil {
+			return err
+		}
+		info.HasCRC64 = true
+	}
+	t.succeedUnread(info)
+	return nil
+}

@@ -1,0 +1,148 @@
+package mirror
+
+import (
+	"context"
+	"io"
+	"maps"
+	"path"
+	"slices"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// Delete carries out the action Delete, as [Mirror.Apply] does the others, and removes the folders
+// that become empty. A file is kept if its destination has changed since the listing. Its entry fails
+// if the source has the file after all, because the listing was wrong or is out of date.
+func (m *Mirror) Delete(ctx context.Context, entries []tree.Entry, hooks Hooks) error {
+	p := m.newPage(entries, hooks)
+	if err := p.run(ctx, entries, func(e *tree.Entry) bool { return e.Action == tree.Delete }, (*task).delete); err != nil {
+		return err
+	}
+	folders := map[string]bool{}
+	for _, e := range entries {
+		for folder := path.Dir(e.Path); e.Outcome == tree.Deleted && folder != "." && folder != "/"; folder = path.Dir(folder) {
+			folders[folder] = true
+		}
+	}
+	// In reverse order a folder follows its subfolders.
+	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
+		if hooks.Guard != nil {
+			if err := hooks.Guard(ctx); err != nil {
+				return err
+			}
+		}
+		p.removeIfEmpty(ctx, folder)
+	}
+	return nil
+}
+
+// removeIfEmpty removes an empty folder that the source does not have. A folder that stays does no
+// harm, so errors are ignored.
+func (p *page) removeIfEmpty(ctx context.Context, folder string) {
+	if p.source.files != nil {
+		if info, err := p.source.describe(ctx, folder); err == nil && info.Dir {
+			return
+		}
+	}
+	if x := p.destination; x.files != nil {
+		_ = x.files.RemoveFolder(ctx, x.name(folder))
+	}
+}
+
+func (t *task) delete(ctx context.Context) error {
+	if err := t.connect(ctx); err != nil {
+		return err
+	}
+	switch present, err := t.sourceHas(ctx); {
+	case err != nil:
+		return err
+	case present:
+		return errcode.Errorf(errcode.ListFailed, "the source has this file although its listing did not; the file was not deleted")
+	}
+	x := t.destination
+	now, err := x.stat(ctx, t.Path)
+	switch {
+	case err != nil:
+		return err
+	case now == nil && t.Destination.Kind == tree.Regular:
+		t.Succeed(tree.Deleted, nil)
+		return nil
+	case now == nil, t.Destination.Kind == tree.Link && x.files == nil: // a server describes the target of a link
+		now = t.Destination
+	case !t.unchanged(now):
+		t.Succeed(tree.Skipped, nil)
+		return nil
+	}
+	if err := t.guard(ctx); err != nil {
+		return err
+	}
+	if t.backup != nil {
+		if err := t.backUp(ctx, now); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	if x.files != nil {
+		t.disconnect()
+		err = x.files.Unlink(ctx, x.name(t.Path))
+	} else {
+		err = x.Backend.(backend.Remover).Remove(ctx, x.at(t.Path))
+	}
+	if err == nil {
+		t.Succeed(tree.Deleted, nil)
+	}
+	return err
+}
+
+// sourceHas asks the source for the file of the entry.
+func (t *task) sourceHas(ctx context.Context) (bool, error) {
+	v, err := t.source.stat(ctx, t.Path)
+	if err != nil && backend.AsError(err).Code == errcode.PathInvalid { // a folder or a link is in the way
+		return false, nil
+	}
+	return v != nil, err
+}
+
+// unchanged reports whether the destination is still the file that was listed and, if the sync
+// deletes only its own files, the file that the sync has written.
+func (t *task) unchanged(now *tree.Version) bool {
+	listed := *t.Destination
+	if !exact(&listed) && t.rules.Delete == tree.DeleteOwn && t.Synced != nil {
+		listed = t.Synced.Destination
+	}
+	if t.doubt && t.backup != nil {
+		listed.Changed = now.Changed // an earlier attempt may have linked the file to its backup
+	}
+	return matches(&listed, now)
+}
+
+// backUp puts a copy of the destination, which has a version, into the backup folder.
+func (t *task) backUp(ctx context.Context, v *tree.Version) error {
+	x := t.destination
+	if x.files != nil {
+		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token)
+	}
+	if copier, ok := x.Backend.(backend.Copier); ok {
+		from := storage.CopySource{Name: x.name(t.Path), ETag: v.ETag}
+		_, err := copier.CopyFile(ctx, from, t.backup.name(t.Path), storage.CompleteOptions{Token: t.token, Size: v.Size, NoCRC64: true, Replace: true, Header: t.header})
+		return err
+	}
+	if v.Size < 0 || t.Destination.Kind != tree.Regular {
+		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
+	}
+	return t.backup.send(ctx, t.Path, t.token, *v, true, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+		req := x.at(t.Path).Request()
+		req.Offset, req.Size = offset, v.Size
+		r, err := x.Open(ctx, req)
+		switch {
+		case err != nil:
+			return nil, err
+		case r.Offset != offset || r.Length < length:
+			_ = r.Body.Close() // the response is of no use
+			return nil, errChanged()
+		}
+		return r.Body, nil
+	})
+}

@@ -1,0 +1,61 @@
+package mirror
+
+import (
+	"context"
+
+	"godwit/transfer/tree"
+)
+
+// prepareLarge does what a transfer would not: it refuses a path through a local link, and makes the
+// backup.
+func (t *task) prepareLarge(ctx context.Context) error {
+	if x := t.destination; x.files != nil {
+		if err := t.guard(ctx); err != nil {
+			return err
+		}
+		if err := x.files.MakeFolder(ctx, x.name(t.Path)); err != nil {
+			return err
+		}
+	}
+	return t.makeRoom(ctx)
+}
+
+// Finish ends an entry whose large file the caller has copied. After an error, which concerns the
+// whole run, the entry is still pending.
+func (m *Mirror) Finish(ctx context.Context, e *tree.Entry) error {
+	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+		written, err := t.destination.written(ctx, t.Path)
+		if err == nil {
+			written, err = t.keepMode(ctx, written)
+		}
+		if err == nil {
+			t.Succeed(t.Outcome, t.rules.InSync(*t.Source, written))
+		}
+		return err
+	})
+}
+
+// FinishExisting is [Mirror.Finish] for a new file whose name was taken. The entry succeeds if both
+// files have the same content.
+func (m *Mirror) FinishExisting(ctx context.Context, e *tree.Entry) error {
+	return m.one(ctx, e, func(t *task, ctx context.Context) error {
+		r, err := t.readSource(ctx, "")
+		if err != nil {
+			return t.sourceFailed(ctx, err)
+		}
+		there, err := t.existing(ctx, r)
+		if err == nil {
+			t.succeed(r, there)
+		}
+		return err
+	})
+}
+
+func (m *Mirror) one(ctx context.Context, e *tree.Entry, action func(*task, context.Context) error) error {
+	t := &task{page: m.newPage([]tree.Entry{*e}, Hooks{}), Entry: *e}
+	err := t.try(ctx, action)
+	if err == nil {
+		*e = t.Entry
+	}
+	return err
+}

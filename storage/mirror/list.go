@@ -1,0 +1,121 @@
+package mirror
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"godwit/panics"
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// readAheadFiles is how far a listing runs ahead of its reader.
+const readAheadFiles = 2048
+
+// ListSource yields the files of the source after a path. An error that ends the listing is a File
+// with an empty Path; a missing source is such an error.
+func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[tree.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(tree.File) bool) {
+		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, follow: m.rules.Links == tree.LinksFollow, yield: yield}
+		if err := l.list(ctx); err != nil {
+			yield(tree.File{Err: err})
+		}
+	})
+}
+
+// ListDestination is [Mirror.ListSource] for the destination. A missing destination is empty.
+func (m *Mirror) ListDestination(ctx context.Context, after string) iter.Seq[tree.File] {
+	return readAhead(ctx, func(ctx context.Context, yield func(tree.File) bool) {
+		l := &lister{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
+		if err := l.list(ctx); err != nil && (l.begun || err.Code != errcode.SourceMissing) {
+			yield(tree.File{Err: err})
+		}
+	})
+}
+
+// readAhead runs a listing in a goroutine. A listing that is interrupted ends with an error.
+func readAhead(ctx context.Context, list func(context.Context, func(tree.File) bool)) iter.Seq[tree.File] {
+	return func(yield func(tree.File) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		files := make(chan tree.File, readAheadFiles)
+		done := panics.Start(ctx, func() error {
+			defer close(files)
+			list(ctx, func(f tree.File) bool {
+				select {
+				case files <- f:
+					return ctx.Err() == nil
+				case <-ctx.Done():
+					return false
+				}
+			})
+			return ctx.Err()
+		})
+		for f := range files {
+			if !yield(f) {
+				return
+			}
+		}
+		if err := <-done; err != nil {
+			yield(tree.File{Err: &errcode.Error{Code: errcode.ListFailed, Message: "the listing was interrupted", Err: err}})
+		}
+	}
+}
+
+// lister is the state of one listing.
+type lister struct {
+	*end
+	filter *tree.Filter
+	after  string
+	follow bool
+	yield  func(tree.File) bool
+	begun  bool
+}
+
+// list returns the error that ends the listing.
+func (l *lister) list(ctx context.Context) *errcode.Error {
+	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
+	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
+		opts.Skip = func(path string) bool { return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) }
+	}
+	for info, err := range l.Backend.(backend.Lister).List(ctx, l.folder, opts) {
+		f := tree.File{Path: info.Path, Version: l.version(info)}
+		if err != nil {
+			switch e := backend.AsError(err); {
+			case info.Path == "", StopsRun(e):
+				return e
+			case e.Code == errcode.ListName && tree.CheckPath(info.Path, false) != nil:
+				f.Version = tree.Version{Size: max(info.Size, 0)} // the rules fail this entry
+			case strings.HasSuffix(f.Path, "/"):
+				f = tree.File{Path: f.Path, Err: e}
+			default: // a name with a slash, which would pass for a path
+				f = tree.File{Path: f.Path + "/", Err: e}
+			}
+		}
+		if l.begun = true; !l.yield(f) {
+			break
+		}
+	}
+	return nil
+}
+
+// listed returns which of some sorted paths a new listing has, spelled exactly so.
+func (x *end) listed(ctx context.Context, paths []string) (map[string]bool, error) {
+	found := map[string]bool{}
+	opts := backend.ListOptions{Recursive: true, Skip: func(path string) bool {
+		i, ok := slices.BinarySearch(paths, path)
+		return !ok && (i == len(paths) || !strings.HasSuffix(path, "/") || !strings.HasPrefix(paths[i], path))
+	}}
+	for info, err := range x.Backend.(backend.Lister).List(ctx, x.folder, opts) {
+		switch {
+		case err == nil:
+			found[info.Path] = true
+		case info.Path == "" || !isMissing(err):
+			return nil, err
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,119 @@
+// Package mirror does the input and output of a sync, for every pair of backends. Package tree makes
+// the decisions.
+//
+// [Mirror.ListSource] and [Mirror.ListDestination] feed the plan. [Mirror.Apply] and [Mirror.Delete]
+// carry out the entries of one page. A small file is read into memory, checked, and written at once;
+// a large file is left to the caller.
+//
+// An error that concerns one file fails its entry. An error that would fail every file stops the
+// page and leaves its entries pending; see [StopsRun].
+package mirror
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/storage/backend/file"
+	"godwit/storage/dir"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/tree"
+)
+
+// defaultConcurrency applies unless a scheme has a limit of its own.
+const defaultConcurrency = 32
+
+// Mirror connects the two ends of a sync for one run. It is safe for concurrent use.
+type Mirror struct {
+	spec                *tree.Spec
+	rules               *tree.Rules
+	source, destination *end
+	// backup is nil without a backup folder.
+	backup *end
+	// token marks the files of this run and names their temporary files.
+	token  string
+	header http.Header
+	// noServerCopy is set once the server has refused a copy, unconditional once it has refused a
+	// conditional write, and loggedIn once an entry has ended without a refused login.
+	noServerCopy, unconditional, loggedIn atomic.Bool
+}
+
+// end is a folder with its backend.
+type end struct {
+	backend.Backend
+	folder backend.Location
+	scheme locator.Scheme
+	// store is nil for a server, and files is nil unless the folder is local.
+	store storage.ObjectStore
+	files *dir.Objects
+}
+
+// New returns the Mirror for a run of a normalized spec, whose URLs have passed the access rules. New
+// sends no request.
+func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirror, error) {
+	t := &spec.Template
+	to := backend.Location{URL: t.Destination, Headers: t.Headers, Network: t.Network, Account: t.DestinationAccount, Site: t.Site, Admitted: true}
+	from := to
+	if from.URL, from.Account = t.Source, t.SourceAccount; t.BetweenServers() {
+		from.Headers, from.Network = t.SourceHeaders, t.SourceNetwork
+	}
+	name := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d", spec.Name, rules.Run, rules.Started.Unix()))
+	m := &Mirror{spec: spec, rules: rules, token: fmt.Sprintf("sync-%x", name[:8]), header: http.Header{}}
+	for _, h := range t.ObjectHeaders {
+		m.header.Add(h.Name, h.Value)
+	}
+	var err error
+	if m.source, err = newEnd(backends, from, rules.Links == tree.LinksFollow); err != nil {
+		return nil, err
+	}
+	if m.destination, err = newEnd(backends, to, false); err != nil {
+		return nil, err
+	}
+	if to.URL = spec.BackupDir; to.URL != "" {
+		if m.backup, err = newEnd(backends, to, false); err != nil {
+			return nil, err
+		}
+	}
+	return m, nil
+}
+
+func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {
+	b, err := backends.Resolve(folder)
+	if err != nil {
+		return nil, err
+	}
+	x := &end{Backend: b, folder: folder, scheme: locator.SchemeOf(folder.URL)}
+	if _, lists := b.(backend.Lister); !lists {
+		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
+	}
+	switch b := b.(type) {
+	case *file.Backend:
+		if x.files = b.Files(); !followLinks {
+			x.files = x.files.Below(x.name(""))
+		}
+		x.store = x.files
+	case backend.PartWriter:
+		x.store = b.Parts()
+	}
+	return x, nil
+}
+
+// at returns the location of a path.
+func (x *end) at(path string) backend.Location {
+	at := x.folder
+	at.URL = locator.BelowURL(at.URL, path)
+	return at
+}
+
+// name returns the name of a path in the store.
+func (x *end) name(path string) string { return locator.NameInStore(x.folder.URL) + path }
+
+// Concurrency returns the default number of files that are copied at a time.
+func (m *Mirror) Concurrency() int {
+	return min(cmp.Or(m.source.scheme.Connections, defaultConcurrency), cmp.Or(m.destination.scheme.Connections, defaultConcurrency))
+}

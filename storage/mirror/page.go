@@ -1,0 +1,194 @@
+package mirror
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"godwit/panics"
+	"godwit/transfer/tree"
+)
+
+// Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
+// the page.
+type Hooks struct {
+	// Concurrency is how many entries use connections at a time; 0 for [Mirror.Concurrency]. As many
+	// again may wait for the disk.
+	Concurrency int
+	// Resumed reports that an earlier call with these entries may have been interrupted.
+	Resumed bool
+	// Connection is called before an entry uses connections, and may block.
+	Connection func(ctx context.Context) (release func(), err error)
+	// Guard is called before the destination is changed.
+	Guard func(ctx context.Context) error
+	// Transferred is called concurrently after each read of content. It may block to limit the rate.
+	Transferred func(ctx context.Context, n int) error
+	// Done is called when entry number i has ended and its result is durable. Large is called instead
+	// for an entry that the caller must copy; see [Mirror.Finish]. These calls never overlap.
+	Done, Large func(i int, e tree.Entry)
+}
+
+// page is one call with entries.
+type page struct {
+	*Mirror
+	hooks Hooks
+	paths []string
+	slots chan struct{}
+	// streak counts the entries in a row that have used up their attempts.
+	streak atomic.Int32
+
+	mu sync.Mutex // orders the calls of Done and Large
+	// relisted has the paths that a second listing of the source has found; relistMu guards it.
+	relistMu sync.Mutex
+	relisted map[string]bool
+}
+
+// task is the work on one entry.
+type task struct {
+	*page
+	tree.Entry
+	// doubt reports that an earlier attempt may have written the destination or a temporary file.
+	doubt bool
+	// whole reports that the server has reported a wrong size for the source.
+	whole bool
+	// release gives the connections back; nil if the task has none.
+	release func()
+}
+
+// Apply carries out the actions Copy, Stat and Verify, and changes the entries in place. After an
+// error, which concerns the whole run, the entries that have not ended are still pending.
+func (m *Mirror) Apply(ctx context.Context, entries []tree.Entry, hooks Hooks) error {
+	pending := func(e *tree.Entry) bool { return e.Action != tree.NoAction && e.Action != tree.Delete }
+	return m.newPage(entries, hooks).run(ctx, entries, pending, (*task).apply)
+}
+
+func (m *Mirror) newPage(entries []tree.Entry, hooks Hooks) *page {
+	if hooks.Concurrency <= 0 {
+		hooks.Concurrency = m.Concurrency()
+	}
+	p := &page{Mirror: m, hooks: hooks, slots: make(chan struct{}, hooks.Concurrency), paths: make([]string, len(entries))}
+	for i := range entries {
+		p.paths[i] = entries[i].Path
+	}
+	return p
+}
+
+func (p *page) run(ctx context.Context, entries []tree.Entry, selects func(*tree.Entry) bool, action func(*task, context.Context) error) error {
+	var next atomic.Int64
+	// step carries out the next entry, and reports whether there was one.
+	step := func(ctx context.Context) (bool, error) {
+		i := int(next.Add(1)) - 1
+		for i < len(entries) && !selects(&entries[i]) {
+			i = int(next.Add(1)) - 1
+		}
+		if i >= len(entries) {
+			return false, nil
+		}
+		t := &task{page: p, Entry: entries[i], doubt: p.hooks.Resumed}
+		defer t.disconnect()
+		if err := t.try(ctx, action); err != nil {
+			return false, err
+		}
+		p.report(i, &entries[i], t.Entry)
+		return true, nil
+	}
+	// The first entry runs alone, because a wrong password that is sent many times may lock the account.
+	if !p.loggedIn.Load() && (p.source.scheme.HasHost() || p.destination.scheme.HasHost()) {
+		if more, err := step(ctx); !more {
+			return err
+		}
+		p.loggedIn.Store(true)
+	}
+	workers := p.hooks.Concurrency
+	if p.destination.files != nil {
+		workers *= 2
+	}
+	// An error of one entry lets the others finish, so that they leave nothing behind.
+	var group errgroup.Group
+	for range min(workers, len(entries)) {
+		group.Go(panics.Func(ctx, func() (err error) {
+			defer next.Store(int64(len(entries)))
+			for more := true; more; {
+				more, err = step(ctx)
+			}
+			return err
+		}))
+	}
+	return group.Wait()
+}
+
+func (p *page) report(i int, to *tree.Entry, e tree.Entry) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	*to = e
+	hook := p.hooks.Done
+	if e.Action != tree.NoAction {
+		hook = p.hooks.Large
+	}
+	if hook != nil {
+		hook(i, e)
+	}
+}
+
+// connect waits until the task may use connections.
+func (t *task) connect(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil || t.release != nil {
+		return stopping(err)
+	}
+	select {
+	case t.slots <- struct{}{}:
+	case <-ctx.Done():
+		return stopping(context.Cause(ctx))
+	}
+	t.release = func() { <-t.slots }
+	if t.hooks.Connection == nil {
+		return nil
+	}
+	release, err := t.hooks.Connection(ctx)
+	if err == nil {
+		t.release = func() { release(); <-t.slots }
+	}
+	return stopping(err)
+}
+
+func (t *task) disconnect() {
+	if t.release != nil {
+		t.release()
+		t.release = nil
+	}
+}
+
+func (p *page) guard(ctx context.Context) error {
+	if p.hooks.Guard == nil {
+		return nil
+	}
+	return stopping(p.hooks.Guard(ctx))
+}
+
+// apply carries out actions until the entry has ended or is left to the caller.
+func (t *task) apply(ctx context.Context) error {
+	if err := t.connect(ctx); err != nil {
+		return err
+	}
+	if t.doubt {
+		if err := t.recover(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action == tree.Stat {
+		if err := t.statBoth(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action == tree.Verify {
+		if err := t.verify(ctx); err != nil {
+			return err
+		}
+	}
+	if t.Action == tree.Copy {
+		return t.copy(ctx)
+	}
+	return nil
+}

@@ -1,0 +1,240 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"hash"
+	"io"
+	"io/fs"
+	"mime"
+	"path"
+	"strings"
+
+	"github.com/minio/crc64nvme"
+
+	"godwit/storage"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// chunkSize is the most that one read takes, so that a rate limit is smooth.
+const chunkSize = 128 << 10
+
+// buffers bounds the content that all syncs of the process hold in memory.
+var buffers = storage.NewBufferPool(3 * tree.LargeFile)
+
+// reader reads one version of a file. Read returns io.EOF only if the content has its size and its
+// declared checksums.
+type reader struct {
+	body        io.ReadCloser
+	version     tree.Version
+	mode        fs.FileMode
+	contentType string
+	encoded     bool
+	transferred func(n int) error
+
+	size   int64
+	crc    hash.Hash64
+	checks []check
+}
+
+// check is a declared checksum. The digester is nil for a CRC-64.
+type check struct {
+	want     content.Checksum
+	digester *content.Digester
+}
+
+// open opens a file. With whole, the size that a file server reports is ignored.
+func (x *end) open(ctx context.Context, path string, whole bool) (*reader, error) {
+	r := &reader{crc: crc64nvme.New()}
+	if x.store != nil {
+		body, info, err := x.store.Open(ctx, x.name(path), 0)
+		if err != nil {
+			return nil, err
+		}
+		r.body, r.version, r.mode, r.contentType = body, x.objectVersion(info), info.Mode, info.ContentType
+		if info.HasCRC64 {
+			r.expect(content.CRC64Checksum(info.CRC64))
+		}
+		return r, nil
+	}
+	req := x.at(path).Request()
+	req.Whole = whole || x.scheme.OverHTTP()
+	resp, err := x.Open(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	r.body, r.version, r.contentType, r.encoded = resp.Body, x.version(resp.Info()), resp.ContentType, resp.Validator.Encoding != ""
+	r.expect(resp.Checksum)
+	return r, nil
+}
+
+// expect adds a checksum, unless it is the zero value. It must be called before the first Read.
+func (r *reader) expect(sum content.Checksum) {
+	switch sum.Algorithm {
+	case "":
+	case content.CRC64:
+		r.checks = append(r.checks, check{want: sum})
+	default:
+		r.checks = append(r.checks, check{sum, content.NewDigester(sum.Algorithm)})
+	}
+}
+
+// Read implements io.Reader.
+func (r *reader) Read(p []byte) (int, error) {
+	n, err := r.body.Read(p[:min(len(p), chunkSize)])
+	r.size += int64(n)
+	_, _ = r.crc.Write(p[:n]) // hashes never fail
+	for _, c := range r.checks {
+		if c.digester != nil {
+			_, _ = c.digester.Write(p[:n])
+		}
+	}
+	if n > 0 && r.transferred != nil {
+		if err := r.transferred(n); err != nil {
+			return 0, stopping(err)
+		}
+	}
+	if r.version.Size >= 0 && r.size > r.version.Size {
+		return 0, errChanged()
+	}
+	if err == io.EOF { //nolint:errorlint // the error of a broken connection may wrap io.EOF
+		return n, r.checkEnd()
+	}
+	return n, err
+}
+
+// checkEnd returns io.EOF if the content is whole.
+func (r *reader) checkEnd() error {
+	if r.version.Size >= 0 && r.size != r.version.Size {
+		return errChanged()
+	}
+	r.version.Size = r.size
+	if f, isFile := r.body.(fs.File); isFile {
+		if now, err := f.Stat(); err != nil || now.Size() != r.size || !now.ModTime().Equal(r.version.ModTime) {
+			return errChanged()
+		}
+	}
+	for _, c := range r.checks {
+		got := content.CRC64Checksum(r.crc.Sum64()).Digits
+		if c.digester != nil {
+			got = cmp.Or(c.digester.Sums())
+		}
+		if got != c.want.Digits {
+			return errcode.Errorf(errcode.Mismatch, "the content has the checksum %s, not %s", got, c.want)
+		}
+	}
+	return io.EOF
+}
+
+func errChanged() error {
+	return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")
+}
+
+func (r *reader) close() { _ = r.body.Close() } // the file was only read
+
+// readAll reads content of a known size into a buffer, which the caller returns to buffers.
+func (r *reader) readAll(ctx context.Context) ([]byte, error) {
+	buffer, err := buffers.Get(ctx, int(r.version.Size)+1)
+	if err != nil {
+		return nil, err
+	}
+	for err == nil {
+		_, err = r.Read(buffer[r.size:])
+	}
+	if err != io.EOF { //nolint:errorlint // see Read
+		buffers.Put(buffer)
+		return nil, err
+	}
+	return buffer[:r.size], nil
+}
+
+// drain reads the rest of the content.
+func (r *reader) drain() error {
+	_, err := io.Copy(io.Discard, r)
+	return err
+}
+
+// openSource opens the source of the entry, with the hooks and the declared checksum.
+func (t *task) openSource(ctx context.Context) (*reader, error) {
+	r, err := t.source.open(ctx, t.Path, t.whole)
+	if err != nil {
+		return nil, err
+	}
+	if t.hooks.Transferred != nil {
+		r.transferred = func(n int) error { return t.hooks.Transferred(ctx, n) }
+	}
+	r.expect(t.spec.Checksums[t.Path])
+	if err := t.checkResponse(r); err != nil {
+		r.close()
+		return nil, err
+	}
+	return r, nil
+}
+
+// checkResponse refuses a response of a web server that is not the listed file, such as a login page
+// with status 200. A file that has changed since the listing has a later time.
+func (t *task) checkResponse(r *reader) error {
+	listed, got := t.Source, &r.version
+	if !t.source.scheme.OverHTTP() || r.encoded || listed.Size == got.Size || !got.ModTime.IsZero() && !sameTime(listed, got) {
+		return nil
+	}
+	isHTML := func(mediaType string) bool { return strings.HasPrefix(mediaType, "text/html") }
+	switch named := mime.TypeByExtension(path.Ext(t.Path)); {
+	case isHTML(r.contentType) && !isHTML(named) && (named != "" || listed.Size >= 0 && got.Size >= 0):
+		return errcode.Errorf(errcode.WebPage, "the server sends a web page in place of the listed file")
+	case listed.Size >= 0 && got.Size >= 0 && got.ETag == listed.ETag:
+		return errcode.Errorf(errcode.SourceChanged, "the server lists %d bytes and sends %d", listed.Size, got.Size)
+	}
+	return nil
+}
+
+// sourceFailed ends the entry as vanished if an error says that its source is gone, and returns any
+// other error.
+func (t *task) sourceFailed(ctx context.Context, err error) error {
+	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
+	if !isMissing(err) {
+		return err
+	}
+	// Web and FTP servers also report files as missing that they refuse to send, and all files are
+	// missing once the source is unmounted.
+	if !t.source.scheme.HasBuckets() {
+		listed, listErr := t.stillListed(ctx)
+		switch {
+		case isMissing(listErr):
+			return stopping(backend.AsError(listErr))
+		case listErr != nil:
+			return listErr
+		case listed && t.source.files == nil && !t.source.scheme.SSH:
+			return errcode.Errorf(errcode.Status, "the server lists the file, but does not send it")
+		}
+	}
+	t.Vanish()
+	return nil
+}
+
+// stillListed lists the paths of the page at the source again, once for the page.
+func (t *task) stillListed(ctx context.Context) (listed bool, err error) {
+	t.relistMu.Lock()
+	defer t.relistMu.Unlock()
+	if t.relisted == nil {
+		t.relisted, err = t.source.listed(ctx, t.paths)
+	}
+	return t.relisted[t.Path], err
+}
+
+// VerifyContent reads a file of the destination and returns its CRC-64/NVME.
+func (m *Mirror) VerifyContent(ctx context.Context, path string) (uint64, error) {
+	r, err := m.destination.open(ctx, path, true)
+	if err == nil {
+		defer r.close()
+		err = r.drain()
+	}
+	if err != nil {
+		return 0, backend.AsError(err)
+	}
+	return r.crc.Sum64(), nil
+}
