@@ -141,6 +141,21 @@ func (e *Entry) OutcomeIn(run int64) Outcome {
 	return e.Outcome
 }
 
+// Clone returns a copy that shares no versions with the entry.
+func (e *Entry) Clone() Entry {
+	c := *e
+	c.Synced, c.Source, c.Destination = clone(e.Synced), clone(e.Source), clone(e.Destination)
+	return c
+}
+
+func clone[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	c := *p
+	return &c
+}
+
 // Size returns the number of bytes that the entry counts for.
 func (e *Entry) Size() int64 {
 	switch {
@@ -215,4 +230,14 @@ func (c *Counts) Add(o Counts) {
 	}
 	c.Pending.add(o.Pending)
 	c.Deletable.add(o.Deletable)
+}
+
+// Subtract removes counts that were added.
+func (c *Counts) Subtract(o Counts) {
+	negated := func(a Amount) Amount { return Amount{-a.Files, -a.Bytes} }
+	for i := range c.Done {
+		c.Done[i].add(negated(o.Done[i]))
+	}
+	c.Pending.add(negated(o.Pending))
+	c.Deletable.add(negated(o.Deletable))
 }

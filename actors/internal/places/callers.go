@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer/locator"
 	"godwit/transfer/request"
+	"godwit/transfer/tree"
 )
 
 // Callers has the backends of the commands that share a node, each with the settings of its command.
@@ -19,8 +21,30 @@ type Callers interface {
 	OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool)
 }
 
+type behalfKey struct{}
+
+// OnBehalfOf returns a context for which [Stores.For] returns the stores of a transfer.
+func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
+	return context.WithValue(ctx, behalfKey{}, spec)
+}
+
+// workOf returns the spec under which commands are assigned to a transfer: a large file of a sync
+// belongs to the command that runs the sync.
+func workOf(spec *request.Spec) *request.Spec {
+	name, ok := tree.SyncOfTransfer(spec.ID)
+	if !ok {
+		return spec
+	}
+	work := *spec
+	work.ID = record.SyncWorkID(name)
+	return &work
+}
+
 // For returns the stores for the work of a request outside of a transfer's actor.
 func (s Stores) For(ctx context.Context) Stores {
+	if spec, ok := ctx.Value(behalfKey{}).(*request.Spec); ok {
+		return s.forTransfer(spec)
+	}
 	if s.Callers != nil {
 		s.Backends, s.Callers = s.Callers.OfRequest(ctx), nil
 	}
@@ -30,7 +54,7 @@ func (s Stores) For(ctx context.Context) Stores {
 // forTransfer returns the stores for the work of a transfer.
 func (s Stores) forTransfer(spec *request.Spec) Stores {
 	if s.Callers != nil {
-		s.Backends, _ = s.Callers.OfTransfer(spec)
+		s.Backends, _ = s.Callers.OfTransfer(workOf(spec))
 		s.Callers = nil
 	}
 	return s
@@ -45,7 +69,7 @@ func (s Stores) LacksCredentials(spec *request.Spec) bool {
 	if s.Callers == nil || !locator.SchemeOf(spec.Destination).UsesOwnIdentity() {
 		return false
 	}
-	_, found := s.Callers.OfTransfer(spec)
+	_, found := s.Callers.OfTransfer(workOf(spec))
 	return !found
 }
 

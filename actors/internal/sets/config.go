@@ -46,6 +46,8 @@ type Config struct {
 	// Stores has the backends of syncs, and Pages their pages.
 	Stores places.Stores
 	Pages  pages.Objects
+	// Batches has what only batches need.
+	Batches *Batches
 }
 
 // Cluster sends requests to transfers, groups and tasks on all nodes.
@@ -80,6 +82,8 @@ func New(cfg *Config, start Start) actor.Actor {
 		e.logic = &completionLogic{entity: e}
 	case record.KindGroup:
 		e.logic = &groupLogic{entity: e}
+	case record.KindBatch:
+		e.logic = &batchLogic{entity: e}
 	default:
 		e.logic = &taskLogic{entity: e}
 	}

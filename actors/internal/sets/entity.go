@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/internal/admission"
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/owner"
 	"godwit/actors/internal/ownership"
@@ -66,11 +67,17 @@ type (
 
 // Receive implements actor.Actor.
 func (e *entity) Receive(ctx actor.Context) {
-	if _, ok := ctx.Message().(*Reread); ok {
+	switch msg := ctx.Message().(type) {
+	case *Reread:
 		e.Reload(ctx)
-		return
+	case *admission.Granted, *admission.ConnectionsChanged, *admission.Preempt:
+		if e.Owns() {
+			e.logic.onResult(ctx, msg)
+			e.Step(ctx)
+		}
+	default:
+		e.Actor.Receive(ctx)
 	}
-	e.Actor.Receive(ctx)
 }
 
 // Load implements owner.Logic.
@@ -213,6 +220,9 @@ func (e *entity) onSaved(ctx actor.Context, msg *recordSaved) {
 		// decided on a state that is not recorded.
 		e.cfg.Logger.Warn("record lost to another owner", slog.String("entity", e.At.String()))
 		e.Lose(ctx, record.NotHere(e.At.ID))
+		if b, ok := e.logic.(*batchLogic); ok {
+			b.stopped(ctx) // frees its slot
+		}
 		ctx.Send(e.Reports, &Lost{At: e.At})
 		return
 	}

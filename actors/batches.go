@@ -1,0 +1,77 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	"godwit/transfer/request"
+)
+
+// batches returns what the batches of this node share.
+func (s *System) batches() *sets.Batches {
+	cfg := &s.cfg
+	return &sets.Batches{
+		Admission: s.slots, Links: cfg.Links, Transfers: largeFiles{s}, Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random,
+		Restriction: func(t *request.Spec) string {
+			if cfg.Shortage != nil {
+				if why := cfg.Shortage(t); why != "" {
+					return why
+				}
+			}
+			if d := cfg.Links.Decide(places.Host(t.RemoteURL()), t.Direction, t.Cost); d.Pause != "" {
+				return d.Message
+			}
+			return ""
+		},
+	}
+}
+
+// largeFiles implements [sets.Transfers].
+type largeFiles struct{ *System }
+
+// Put implements [sets.Transfers]. The checks use the backends of the command that runs the sync.
+func (l largeFiles) Put(ctx context.Context, spec request.Spec) (*record.Snapshot, bool, error) {
+	return l.create(places.OnBehalfOf(ctx, &spec), spec, true, true)
+}
+
+// Follow implements [sets.Transfers].
+func (l largeFiles) Follow(ctx context.Context, id string, changed func(*record.Snapshot)) error {
+	w := l.Watch([]string{id})
+	defer w.Close()
+	for {
+		snap, err := w.Next(ctx)
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		changed(snap)
+	}
+}
+
+// prefixPage is how many transfers WithPrefix lists at a time.
+const prefixPage = 500
+
+// WithPrefix implements [sets.Transfers].
+func (l largeFiles) WithPrefix(ctx context.Context, prefix string) (ids []string, err error) {
+	for q := (Query{Search: prefix, Brief: true, Limit: prefixPage}); ; {
+		page, err := l.List(ctx, q)
+		if err != nil {
+			return ids, err
+		}
+		for _, snap := range page.Transfers {
+			if id := snap.State.Spec.ID; strings.HasPrefix(id, prefix) {
+				ids = append(ids, id)
+			}
+		}
+		if page.Next == nil {
+			return ids, nil
+		}
+		q.After = *page.Next
+	}
+}

@@ -1,0 +1,543 @@
+package sets
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/owner"
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/panics"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+const (
+	// batchTick is how often a working batch checks its links and reports to admission.
+	batchTick = time.Second
+	// batchCheckpoint is the shortest time between two records of progress.
+	batchCheckpoint = 10 * time.Second
+	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
+	// A batch without work then asks every orphanRecheck.
+	orphanAfter   = 30 * time.Second
+	orphanRecheck = time.Hour
+)
+
+// batchLogic carries out one page of a run of a sync. Requests and results only change its state;
+// advance then starts or stops the work that the state calls for.
+//
+// A batch of small files costs four writes: its record, the result page, its end and its deletion.
+// The sync polls the batch, so a lost message costs only time.
+type batchLogic struct {
+	*entity
+	batchState
+}
+
+// batchState is the state that loading the record resets.
+type batchState struct {
+	// body is nil if the batch does not exist.
+	body *recordpb.Batch
+	spec *tree.Spec
+	// entries are nil until the plan is read. finished are those that this batch has carried out,
+	// and recorded is how many of them the record has.
+	entries, finished []tree.Entry
+	recorded          int
+	counts            tree.Counts
+	// resumed: earlier work may have been interrupted.
+	resumed bool
+	// held: an earlier process has left the batch, and no command has resumed it.
+	held bool
+	// parked: the transfers of a paused batch are paused too.
+	parked bool
+	// deleters wait for the deletion, if deleting is set.
+	deleting bool
+	deleters []*actor.PID
+
+	// step is the running step that excludes all other work, or nil.
+	step *batchStep
+	// small copies the small files; nil unless the batch has requested a slot.
+	small *smallFiles
+	// large has the pending entries that need a transfer, by index.
+	large map[int]*largeFile
+
+	// problem concerns the whole run. The batch tries again at notBefore, unless it has given up.
+	problem   *errcode.Error
+	failures  int
+	notBefore time.Time
+	givenUp   bool
+	// restriction is why the node's links or resources allow no work now.
+	restriction string
+
+	timer *time.Timer
+	// asked is the time of the last request, saved that of the last write.
+	asked, saved time.Time
+	// checking: the sync is being asked whether it needs the batch. needed: it did, and has been
+	// silent since.
+	checking, needed bool
+}
+
+// batchStep is a step such as reading the plan or writing the result.
+type batchStep struct {
+	// cancel is nil for a step that a deletion must wait for.
+	cancel context.CancelFunc
+}
+
+type (
+	batchTicked struct{}
+	// batchAdvance and batchAnnounce are effects.
+	batchAdvance  struct{}
+	batchAnnounce struct{}
+	// stepEnded carries the change of state that ends a step.
+	stepEnded   struct{ apply func() }
+	syncChecked struct{ err error }
+)
+
+func (l *batchLogic) load(ctx actor.Context, body []byte) error {
+	l.reset(ctx)
+	if body == nil {
+		return nil
+	}
+	b := &recordpb.Batch{}
+	if proto.Unmarshal(body, b) != nil {
+		return errors.New("its record is not readable")
+	}
+	if err := l.open(b); err != nil {
+		return err
+	}
+	l.resumed = true
+	l.held = l.cfg.OnDemand && l.rec.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
+	l.parked = l.held // the node holds the transfers of an earlier process
+	l.Queue(batchAdvance{})
+	return nil
+}
+
+// reset forgets the batch.
+func (l *batchLogic) reset(ctx actor.Context) {
+	l.stopped(ctx)
+	l.batchState = batchState{large: map[int]*largeFile{}, asked: time.Now(), saved: time.Now()}
+}
+
+// open takes the batch from a record body.
+func (l *batchLogic) open(b *recordpb.Batch) (err error) {
+	if l.spec, err = record.OpenSync(b.GetSealed(), l.At.Key(), l.cfg.Records.Sealer); err != nil {
+		return err
+	}
+	if l.finished, err = pages.EntriesOf(b.GetFinished()); err != nil {
+		return err
+	}
+	l.body, l.recorded, l.counts = b, len(l.finished), pages.RefOf(b.GetPlan()).Counts
+	if l.ended() {
+		l.counts, l.problem = pages.RefOf(b.GetResult()).Counts, record.DecodeError(b.GetError())
+	}
+	return nil
+}
+
+func (l *batchLogic) encode() (proto.Message, error) {
+	l.saved, l.recorded, l.body.Finished = time.Now(), len(l.finished), nil
+	if !l.ended() && len(l.finished) > 0 {
+		slices.SortFunc(l.finished, func(a, b tree.Entry) int { return strings.Compare(a.Path, b.Path) })
+		l.body.Finished = pages.EntriesProto(l.finished)
+	}
+	return l.body, nil
+}
+
+func (l *batchLogic) ended() bool  { return l.body.GetResult() != nil }
+func (l *batchLogic) paused() bool { return !l.ended() && (l.held || l.body.GetPaused()) }
+
+func (l *batchLogic) idle() (bool, time.Time) {
+	if l.body == nil {
+		return true, time.Time{}
+	}
+	resting := l.ended() || l.paused() && l.parked && !l.body.GetCanceled()
+	return resting && l.needed && l.step == nil && !l.deleting, time.Now().Add(orphanRecheck)
+}
+
+func (l *batchLogic) stopped(ctx actor.Context) {
+	stopTimers(l.timer)
+	l.releaseSlot(ctx)
+	for _, to := range l.deleters {
+		owner.Refuse(ctx, to, record.OutcomeUnknown(l.At.ID))
+	}
+	l.deleters = nil
+}
+
+func (l *batchLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	l.asked, l.needed = time.Now(), false
+	switch {
+	case r.Op == message.OpDelete && l.body == nil:
+		l.answer(to, nil)
+		return nil
+	case r.Op == message.OpDelete:
+		l.deleting, l.deleters = true, append(l.deleters, to)
+		l.Queue(batchAdvance{})
+		return nil
+	case l.deleting:
+		return &errcode.Error{Code: errcode.Overloaded, Op: "reach batch", Subject: l.At.ID, Message: "the batch is being deleted; try again"}
+	case l.body == nil && r.Op != message.OpCreate:
+		return &errcode.Error{Code: errcode.TaskNotFound, Op: "find batch", Subject: l.At.ID, Message: "there is no batch with this id"}
+	}
+	if err := l.change(r); err != nil {
+		return err
+	}
+	// The status is taken now, so that it shows no end whose write is queued behind the response.
+	status := l.status()
+	l.answer(to, func() proto.Message { return status })
+	if r.Op != message.OpGet {
+		l.Queue(batchAdvance{})
+	}
+	return nil
+}
+
+// change applies a request, and queues a write if the record changes.
+func (l *batchLogic) change(r *message.EntityRequest) *errcode.Error {
+	switch r.Op {
+	case message.OpGet:
+	case message.OpCreate:
+		return l.create(r)
+	case message.OpPause:
+		if !l.ended() && !l.body.GetPaused() {
+			l.body.Paused = true
+			l.Queue(save{})
+		}
+	case message.OpCancel:
+		if !l.body.GetCanceled() {
+			l.body.Canceled = true
+			l.Queue(save{})
+		}
+	default:
+		return unreadable(r.Op)
+	}
+	return nil
+}
+
+// create creates the batch, or resumes it with the settings of the request.
+func (l *batchLogic) create(r *message.EntityRequest) *errcode.Error {
+	if l.body != nil && !l.paused() {
+		return nil
+	}
+	b := &recordpb.Batch{}
+	if err := decode(r, b); err != nil {
+		return err
+	}
+	if l.body == nil {
+		b.Created = record.Timestamp(time.Now())
+		if err := l.open(b); err != nil {
+			return record.Quarantined(l.At.ID, err)
+		}
+	} else if spec, err := record.OpenSync(b.GetSealed(), l.At.Key(), l.cfg.Records.Sealer); err == nil {
+		l.spec, l.body.Sealed = spec, b.GetSealed()
+	}
+	l.body.Paused, l.held, l.parked = false, false, false
+	l.failures, l.notBefore = 0, time.Time{}
+	l.Queue(save{})
+	return nil
+}
+
+func (l *batchLogic) status() *recordpb.BatchStatus {
+	s := &recordpb.BatchStatus{
+		Counts: pages.CountsProto(l.counts), Paused: l.paused(), Result: l.body.GetResult(), Error: record.EncodeError(l.problem),
+	}
+	if l.ended() || l.paused() {
+		return s
+	}
+	working := l.small.running()
+	s.InFlight = l.small.inFlight()
+	for _, f := range l.large {
+		s.InFlight += f.done
+		if working = working || f.stop != nil && f.reason == ""; f.reason > s.GetReason() {
+			s.Reason = f.reason
+		}
+	}
+	s.InFlight = min(s.GetInFlight(), l.counts.Pending.Bytes)
+	switch {
+	case l.problem != nil:
+		s.Reason = l.problem.Error()
+	case l.restriction != "":
+		s.Reason = l.restriction
+	case working:
+		s.Reason = ""
+	}
+	return s
+}
+
+func (l *batchLogic) execute(ctx actor.Context, effect any) {
+	switch effect := effect.(type) {
+	case batchAdvance:
+		l.advance(ctx)
+	case batchAnnounce:
+		l.announce()
+	case batchForgotten:
+		l.onForgotten(ctx)
+	case transferRecorded:
+		effect.file.recorded = true
+		l.advance(ctx)
+	}
+}
+
+func (l *batchLogic) onResult(ctx actor.Context, msg any) {
+	if l.body == nil {
+		return
+	}
+	switch msg := msg.(type) {
+	case *entryDone:
+		l.onEntryDone(msg)
+		return
+	case *largeProgress:
+		msg.file.done, msg.file.reason = msg.done, msg.reason
+		return
+	case *batchTicked:
+		l.onTick(ctx)
+	case *stepEnded:
+		l.step = nil
+		msg.apply()
+	case *syncChecked:
+		l.checking, l.asked, l.needed = false, time.Now(), msg.err == nil
+		l.deleting = l.deleting || errors.Is(msg.err, &errcode.Error{Code: errcode.SyncNotFound})
+	case *largeFound:
+		l.addLarge(msg.index, msg.entry)
+	case *largeEnded:
+		l.onLargeEnded(msg)
+	case *smallEnded:
+		l.onSmallEnded(ctx, msg)
+	case *admission.Granted, *admission.ConnectionsChanged, *admission.Preempt, *connectionsTaken:
+		l.onAdmission(ctx, msg)
+	}
+	l.Queue(batchAdvance{})
+}
+
+// advance starts and stops work according to the state. No write is in progress when it runs.
+func (l *batchLogic) advance(ctx actor.Context) {
+	if l.body == nil {
+		return
+	}
+	if l.timer == nil {
+		l.timer = l.Later(ctx, batchTick, &batchTicked{})
+	}
+	ending := l.body.GetCanceled() || l.givenUp
+	switch {
+	case l.step != nil:
+		if l.deleting && l.step.cancel != nil {
+			l.step.cancel()
+		}
+	case (l.deleting || ending || l.paused()) && !l.stopWork(ctx):
+	case l.deleting:
+		l.remove(ctx)
+	case l.ended():
+	case l.paused() && !ending:
+		l.park(ctx)
+	case l.entries == nil:
+		l.readPlan(ctx)
+	case ending || l.remaining() == 0 && !l.small.running() && l.stopWork(ctx):
+		l.writeResult(ctx)
+	default:
+		l.advanceSmall(ctx)
+		l.advanceLarge(ctx)
+	}
+}
+
+// stopWork stops copying, and reports whether all copying has ended.
+func (l *batchLogic) stopWork(ctx actor.Context) bool {
+	stopped := l.stopSmall(ctx)
+	for _, f := range l.large {
+		if f.stop != nil {
+			f.stop()
+			stopped = false
+		}
+	}
+	return stopped
+}
+
+// remaining returns the number of entries that the batch has yet to carry out.
+func (l *batchLogic) remaining() int64 {
+	if l.body.GetDeletes() {
+		return l.counts.Deletable.Files
+	}
+	return l.counts.Pending.Files
+}
+
+// settle replaces a pending entry with its outcome.
+func (l *batchLogic) settle(i int, e tree.Entry) {
+	var before, after tree.Counts
+	before.Count(&l.entries[i], l.body.GetRun())
+	after.Count(&e, l.body.GetRun())
+	l.counts.Add(after)
+	l.counts.Subtract(before)
+	if l.entries[i] = e; e.Action == tree.NoAction {
+		l.finished = append(l.finished, e)
+	}
+}
+
+func (l *batchLogic) onTick(ctx actor.Context) {
+	l.timer = nil
+	l.reportProgress(ctx)
+	if len(l.finished) > l.recorded && !l.ended() && !l.deleting && time.Since(l.saved) >= batchCheckpoint {
+		l.Queue(save{})
+	}
+	if time.Since(l.asked) < orphanAfter || l.checking || l.deleting {
+		return
+	}
+	l.checking = true
+	to, call := l.syncAddress(), &clusterpb.GetCall{Id: l.At.ID}
+	l.Go(ctx, func(c context.Context) any {
+		c, cancel := context.WithTimeout(c, AskTimeout)
+		defer cancel()
+		return &syncChecked{Ask(c, l.cfg.Cluster, to, message.OpExists, call, nil)}
+	})
+}
+
+func (l *batchLogic) syncAddress() record.Address {
+	return record.Address{Kind: record.KindSync, ID: l.body.GetSync()}
+}
+
+// announce notifies the sync of the end, which saves the time until its next poll.
+func (l *batchLogic) announce() {
+	to, call := l.syncAddress(), &clusterpb.GetCall{Id: l.At.ID}
+	c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), AskTimeout)
+	panics.Go(c, func() {
+		defer cancel()
+		_ = Ask(c, l.cfg.Cluster, to, message.OpTaskEnded, call, nil)
+	})
+}
+
+// begin runs a step in a goroutine. The function that work returns runs in the actor.
+func (l *batchLogic) begin(ctx actor.Context, interruptible bool, work func(context.Context) func()) {
+	c, cancel := context.WithCancel(l.Scope)
+	if l.step = (&batchStep{}); interruptible {
+		l.step.cancel = cancel
+	}
+	l.Go(ctx, func(context.Context) any {
+		defer cancel()
+		return &stepEnded{work(c)}
+	})
+}
+
+// usePages calls use until it succeeds, fails permanently, or ctx ends.
+func (c *Config) usePages(ctx context.Context, prefix string, use func(*pages.Store) error) *errcode.Error {
+	store := pages.Open(c.Pages, prefix)
+	for failures := 1; ; failures++ {
+		err := use(store)
+		if err == nil {
+			return nil
+		}
+		e := record.StoreError(err)
+		if pages.IsLost(err) || e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
+			return e
+		}
+	}
+}
+
+// readPlan reads the entries and applies the recorded progress.
+func (l *batchLogic) readPlan(ctx actor.Context) {
+	prefix, plan := l.body.GetPages(), pages.RefOf(l.body.GetPlan())
+	l.begin(ctx, true, func(c context.Context) func() {
+		var entries []tree.Entry
+		err := l.cfg.usePages(c, prefix, func(s *pages.Store) (err error) {
+			entries, err = s.Get(c, plan)
+			return err
+		})
+		return func() {
+			if err != nil {
+				l.end(plan, err)
+				return
+			}
+			l.entries, l.counts = append(make([]tree.Entry, 0, len(entries)), entries...), tree.Counts{}
+			for _, e := range l.finished {
+				if i, found := slices.BinarySearchFunc(l.entries, e.Path, func(e tree.Entry, path string) int { return strings.Compare(e.Path, path) }); found {
+					l.entries[i] = e
+				}
+			}
+			for i := range l.entries {
+				l.counts.Count(&l.entries[i], l.body.GetRun())
+			}
+		}
+	})
+}
+
+// writeResult cleans up after unfinished entries and writes the result page.
+func (l *batchLogic) writeResult(ctx actor.Context) {
+	prefix, run, plan, entries := l.body.GetPages(), l.body.GetRun(), pages.RefOf(l.body.GetPlan()), l.entries
+	transfers, discard := slices.Clone(l.body.GetTransfers()), l.discarder()
+	canceled, problem := l.body.GetCanceled(), l.problem
+	if canceled || l.remaining() == 0 {
+		problem = nil
+	}
+	l.begin(ctx, true, func(c context.Context) func() {
+		discard(c)
+		if canceled || problem != nil {
+			l.cfg.Batches.pauseTransfers(c, transfers)
+		}
+		var result tree.PageRef
+		err := l.cfg.usePages(c, prefix, func(s *pages.Store) (err error) {
+			result, err = s.Put(c, run, entries)
+			return err
+		})
+		if err != nil {
+			result, problem = plan, err
+		}
+		return func() { l.end(result, problem) }
+	})
+}
+
+// end records the end of the batch.
+func (l *batchLogic) end(result tree.PageRef, problem *errcode.Error) {
+	if l.deleting {
+		return
+	}
+	l.body.Result, l.body.Error = pages.RefProto(result), record.EncodeError(problem)
+	l.counts, l.problem, l.entries, l.finished = result.Counts, problem, nil, nil
+	clear(l.large)
+	l.Queue(save{}, batchAnnounce{})
+}
+
+// park records the progress of a paused batch and pauses its transfers.
+func (l *batchLogic) park(ctx actor.Context) {
+	if l.parked {
+		return
+	}
+	if l.parked = true; len(l.finished) > l.recorded {
+		l.Queue(save{})
+	}
+	transfers := slices.Clone(l.body.GetTransfers())
+	l.begin(ctx, true, func(c context.Context) func() {
+		l.cfg.Batches.pauseTransfers(c, transfers)
+		return func() {}
+	})
+}
+
+// remove deletes the transfers of the batch, then its record. After a regular end, transfers with
+// partial content are kept, so that a later batch resumes them.
+func (l *batchLogic) remove(ctx actor.Context) {
+	transfers, discard := slices.Clone(l.body.GetTransfers()), l.discarder()
+	keepPartial := l.ended() && !l.body.GetCanceled()
+	l.begin(ctx, false, func(c context.Context) func() {
+		discard(c)
+		l.cfg.Batches.removeTransfers(c, transfers, keepPartial)
+		return func() {
+			// Earlier writes need the body, so the batch ceases to exist only after them.
+			l.step = &batchStep{}
+			l.Queue(forgetRecord{}, batchForgotten{})
+		}
+	})
+}
+
+// batchForgotten is the effect that follows the deletion of the record.
+type batchForgotten struct{}
+
+func (l *batchLogic) onForgotten(ctx actor.Context) {
+	for _, to := range l.deleters {
+		l.answer(to, nil)
+	}
+	l.deleters = nil
+	l.reset(ctx)
+}

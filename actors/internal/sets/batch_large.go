@@ -1,0 +1,204 @@
+package sets
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"godwit/actors/record"
+	"godwit/panics"
+	"godwit/storage/mirror"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/tree"
+)
+
+// largeFile is a pending entry that an ordinary transfer copies.
+type largeFile struct {
+	id string
+	// recorded: the record names the transfer, which may therefore be created.
+	recorded bool
+	// begun: this batch may have started the transfer, so a completed transfer is its own.
+	begun bool
+	// stop is nil unless a goroutine follows the transfer.
+	stop context.CancelFunc
+	// done is the number of bytes copied, and reason why the transfer waits.
+	done   int64
+	reason string
+}
+
+type (
+	// transferRecorded is the effect that follows the write with the id of a transfer.
+	transferRecorded struct{ file *largeFile }
+	largeProgress    struct {
+		file   *largeFile
+		done   int64
+		reason string
+	}
+	// largeEnded has an entry that is still pending if the work was stopped or there is an error.
+	largeEnded struct {
+		entryDone
+		err *errcode.Error
+	}
+)
+
+// addLarge notes that an entry needs a transfer. The record names the transfer before it is created,
+// so that no crash leaves a transfer without a batch.
+func (l *batchLogic) addLarge(i int, e tree.Entry) {
+	l.settle(i, e)
+	f := &largeFile{id: tree.TransferID(l.spec.Name, e.Path)}
+	l.large[i] = f
+	if slices.Contains(l.body.GetTransfers(), f.id) {
+		f.recorded, f.begun = true, true
+		return
+	}
+	l.body.Transfers = append(l.body.Transfers, f.id)
+	l.Queue(save{}, transferRecorded{f})
+}
+
+// advanceLarge starts transfers. With a rate limit they run one at a time, after the small files, so
+// that each may use the whole rate.
+func (l *batchLogic) advanceLarge(ctx actor.Context) {
+	limited := l.spec.Template.RateLimit > 0
+	if time.Now().Before(l.notBefore) || limited && l.remaining() > int64(len(l.large)) {
+		return
+	}
+	for _, i := range slices.Sorted(maps.Keys(l.large)) {
+		if f := l.large[i]; f.recorded && f.stop == nil {
+			l.startLarge(ctx, i, f)
+		}
+		if limited {
+			return
+		}
+	}
+}
+
+func (l *batchLogic) startLarge(ctx actor.Context, i int, f *largeFile) {
+	report, open := l.Reporter(ctx), l.mirrorOpener()
+	job := &largeCopy{
+		batches: l.cfg.Batches, spec: l.spec, id: f.id, begun: f.begun, entry: l.entries[i].Clone(), guard: l.guard,
+		progress: func(done int64, reason string) { report(&largeProgress{f, done, reason}) },
+	}
+	c, stop := context.WithCancel(l.Scope)
+	f.stop, f.begun = stop, true
+	l.Go(ctx, func(context.Context) any {
+		defer stop()
+		m, err := open()
+		if err == nil {
+			err = job.run(c, m)
+		}
+		panics.Raise(err)
+		msg := &largeEnded{entryDone: entryDone{i, job.entry}}
+		if err != nil && c.Err() == nil {
+			msg.err = record.AsError(err)
+		}
+		return msg
+	})
+}
+
+func (l *batchLogic) onLargeEnded(msg *largeEnded) {
+	l.large[msg.index].stop = nil
+	switch {
+	case msg.entry.Action == tree.NoAction:
+		delete(l.large, msg.index)
+		l.settle(msg.index, msg.entry)
+		l.noteProgress()
+	case msg.err != nil && !time.Now().Before(l.notBefore): // transfers that fail together count once
+		l.onProblem(msg.err)
+	}
+}
+
+// largeCopy copies one entry with a transfer. It runs outside the actor.
+type largeCopy struct {
+	batches  *Batches
+	spec     *tree.Spec
+	id       string
+	begun    bool
+	entry    tree.Entry
+	guard    func(context.Context) error
+	progress func(done int64, reason string)
+}
+
+// run settles the entry, or returns a problem of the whole run.
+func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
+	spec, invalid := c.spec.File(c.id, &c.entry)
+	if invalid != nil {
+		c.entry.Fail(invalid)
+		return nil
+	}
+	spec.RateLimit = c.spec.Template.RateLimit
+	end, err := c.transfer(ctx, &spec)
+	if hasCode(err, errcode.NotFound) { // a user or an earlier batch has deleted the transfer
+		end, err = c.transfer(ctx, &spec)
+	}
+	if err == nil && end.Phase == transfer.PhaseFailed {
+		err = end.Err
+	}
+	if err != nil {
+		return c.fail(ctx, m, record.AsError(err))
+	}
+	if end.Phase == transfer.PhaseCanceled {
+		c.entry.Fail(errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", c.id))
+		return nil
+	}
+	if err := c.guard(ctx); err != nil {
+		return err
+	}
+	if end.Skipped {
+		return m.FinishExisting(ctx, &c.entry)
+	}
+	if err := m.Finish(ctx, &c.entry); err != nil {
+		return err
+	}
+	if s := c.entry.Synced; s != nil && c.entry.Outcome != tree.Failed && c.entry.Outcome != tree.Vanished {
+		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
+	}
+	return nil
+}
+
+// transfer runs the transfer to its end.
+func (c *largeCopy) transfer(ctx context.Context, spec *request.Spec) (*transfer.State, error) {
+	if err := c.batches.startTransfer(ctx, spec, c.begun); err != nil {
+		return nil, err
+	}
+	var last *transfer.State
+	err := c.batches.Transfers.Follow(ctx, c.id, func(snap *record.Snapshot) {
+		last = &snap.State
+		c.progress(last.Done()+snap.InFlight, waitReason(last))
+	})
+	return last, err
+}
+
+// waitReason returns why a transfer makes no progress, "" if it does or only waits for a slot.
+func waitReason(s *transfer.State) string {
+	switch {
+	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:
+		return ""
+	case s.WaitReason != "":
+		return s.WaitReason
+	case slices.Contains(s.Pauses, transfer.PauseApplication):
+		return "a transfer is paused; resume it: godwit transfer resume " + s.Spec.ID
+	case s.Err != nil:
+		return s.Err.Error()
+	}
+	return ""
+}
+
+// fail settles the entry after an error that concerns only this file.
+func (c *largeCopy) fail(ctx context.Context, m *mirror.Mirror, err *errcode.Error) error {
+	switch {
+	case ctx.Err() != nil, mirror.StopsRun(err), isRoutingError(err):
+		return err
+	case err.Code == errcode.DestExists:
+		return m.FinishExisting(ctx, &c.entry)
+	case err.Code == errcode.SourceMissing, err.Status == 404 && c.spec.Template.Direction == request.Download:
+		c.entry.Vanish()
+	default:
+		c.entry.Fail(err)
+	}
+	return nil
+}

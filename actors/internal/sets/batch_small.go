@@ -1,0 +1,330 @@
+package sets
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"golang.org/x/time/rate"
+
+	"godwit/actors/internal/admission"
+	"godwit/actors/internal/places"
+	"godwit/actors/record"
+	"godwit/panics"
+	"godwit/storage/mirror"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/tree"
+)
+
+const (
+	// maxBatchConnections bounds the connections of one batch, whatever admission allows.
+	maxBatchConnections = 256
+	// maxProblemWait is the longest wait after a problem of the whole run, unless the server has
+	// requested more; maxHostBusy is the limit for such a request.
+	maxProblemWait = 30 * time.Second
+	maxHostBusy    = 5 * time.Minute
+	// minRateBurst is the smallest number of bytes that a rate limit lets pass at once.
+	minRateBurst = 4 << 10
+)
+
+// smallFiles is one attempt at the entries that need no transfer. It takes one slot of the node, and
+// as many connections as admission grants.
+type smallFiles struct {
+	// stop is nil until the slot is granted.
+	stop  context.CancelFunc
+	began time.Time
+	// connections has an element for each connection that may be opened now; allowed also counts
+	// those that are open.
+	connections chan struct{}
+	allowed     int
+	// change is the last limit that is not applied yet. reducing: a goroutine collects connections.
+	change   *admission.ConnectionsChanged
+	reducing bool
+	// moved counts the bytes that were read, settled those of finished entries, and done the entries.
+	moved         atomic.Int64
+	settled, done int64
+}
+
+type (
+	entryDone struct {
+		index int
+		entry tree.Entry
+	}
+	// largeFound reports an entry that needs a transfer.
+	largeFound entryDone
+	smallEnded struct {
+		stopped bool
+		err     *errcode.Error
+	}
+	// connectionsTaken reports that an attempt has closed the connections above a limit.
+	connectionsTaken struct {
+		of     *smallFiles
+		change *admission.ConnectionsChanged
+	}
+)
+
+func (s *smallFiles) running() bool { return s != nil && s.stop != nil }
+
+// inFlight returns the number of bytes that were read of pending entries.
+func (s *smallFiles) inFlight() int64 {
+	if s == nil {
+		return 0
+	}
+	return s.moved.Load() - s.settled
+}
+
+// connect waits until another connection may be used.
+func (s *smallFiles) connect(ctx context.Context) (release func(), err error) {
+	select {
+	case <-s.connections:
+		return func() { s.connections <- struct{}{} }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// host returns the host whose connections and links the batch uses.
+func (l *batchLogic) host() string { return places.Host(l.spec.Template.RemoteURL()) }
+
+// advanceSmall requests a slot if there are small files and nothing forbids copying them.
+func (l *batchLogic) advanceSmall(ctx actor.Context) {
+	t := &l.spec.Template
+	if l.restriction = ""; l.remaining() > int64(len(l.large)) {
+		l.restriction = l.cfg.Batches.Restriction(t)
+	} else if !l.small.running() {
+		return
+	}
+	switch {
+	case l.restriction != "":
+		l.stopSmall(ctx)
+	case l.small == nil:
+		l.small = &smallFiles{connections: make(chan struct{}, maxBatchConnections)}
+		ctx.Send(l.cfg.Batches.Admission, &admission.Request{
+			ID: l.At.ID, ReplyTo: ctx.Self(), Host: l.host(), Group: t.ID, Priority: t.Priority,
+			Rank: request.Rank(t.Priority, record.FromTimestamp(l.body.GetCreated())), Started: l.resumed, NotBefore: l.notBefore,
+		})
+	}
+}
+
+// stopSmall stops the attempt, and reports whether it has ended.
+func (l *batchLogic) stopSmall(ctx actor.Context) bool {
+	if l.small.running() {
+		l.small.stop()
+		return false
+	}
+	l.releaseSlot(ctx)
+	return true
+}
+
+// releaseSlot frees the slot, or withdraws the request for one.
+func (l *batchLogic) releaseSlot(ctx actor.Context) {
+	if l.small != nil {
+		l.small = nil
+		ctx.Send(l.cfg.Batches.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: []string{l.At.ID}})
+	}
+}
+
+func (l *batchLogic) onAdmission(ctx actor.Context, msg any) {
+	s := l.small
+	if s == nil {
+		return // the slot was released after the message was sent
+	}
+	switch msg := msg.(type) {
+	case *admission.Granted:
+		if !s.running() {
+			l.startSmall(ctx)
+		}
+		s.change = &admission.ConnectionsChanged{ID: msg.ID, Connections: msg.Connections}
+	case *admission.ConnectionsChanged:
+		s.change = msg
+	case *admission.Preempt:
+		l.stopSmall(ctx)
+		return
+	case *connectionsTaken:
+		if msg.of == s {
+			s.reducing = false
+			ctx.Send(l.cfg.Batches.Admission, &admission.ConnectionsClosed{Change: msg.change})
+		}
+	}
+	if s.running() && s.change != nil && !s.reducing {
+		l.changeConnections(ctx, s)
+	}
+}
+
+// changeConnections applies a new limit. Files that are being copied keep their connections.
+func (l *batchLogic) changeConnections(ctx actor.Context, s *smallFiles) {
+	change, limit := s.change, min(s.change.Connections, maxBatchConnections)
+	for ; s.allowed < limit; s.allowed++ {
+		s.connections <- struct{}{}
+	}
+	excess := s.allowed - limit
+	s.change, s.allowed, s.reducing = nil, limit, true
+	l.Go(ctx, func(c context.Context) any {
+		for range excess {
+			if _, err := s.connect(c); err != nil {
+				return nil
+			}
+		}
+		return &connectionsTaken{s, change}
+	})
+}
+
+// reportProgress reports to admission that the host responds, and how much is left.
+func (l *batchLogic) reportProgress(ctx actor.Context) {
+	s := l.small
+	if !s.running() || s.done == 0 && s.moved.Load() == 0 {
+		return
+	}
+	left := l.counts.Pending.Bytes
+	for i := range l.large {
+		left -= l.entries[i].Size()
+	}
+	p := &admission.Progress{ID: l.At.ID, Priority: l.spec.Template.Priority, Size: left + s.settled, Remaining: max(0, left-s.inFlight())}
+	if s.done > 0 {
+		p.Resumable, p.Left = true, time.Since(s.began)/time.Duration(s.done)*time.Duration(l.remaining()-int64(len(l.large)))
+	}
+	ctx.Send(l.cfg.Batches.Admission, p)
+}
+
+// mirrorOpener returns a function that goroutines call to reach the two ends.
+func (l *batchLogic) mirrorOpener() func() (*mirror.Mirror, error) {
+	spec, stores := l.spec, l.cfg.Stores
+	rules := spec.Rules(l.body.GetRun(), record.FromTimestamp(l.body.GetStarted()))
+	return func() (*mirror.Mirror, error) { return mirror.New(stores.BackendsOf(&spec.Template), spec, rules) }
+}
+
+// guard returns an error while other nodes may have taken over the batch.
+func (l *batchLogic) guard(ctx context.Context) error {
+	if g := l.cfg.Stores.Guard; g != nil {
+		return g.Check(ctx, "sync", "")
+	}
+	return nil
+}
+
+// pendingSmall returns copies of the pending entries without a transfer, and their indexes.
+func (l *batchLogic) pendingSmall() (entries []tree.Entry, indexes []int) {
+	for i := range l.entries {
+		e := &l.entries[i]
+		if e.Action != tree.NoAction && (e.Action == tree.Delete) == l.body.GetDeletes() && l.large[i] == nil {
+			entries, indexes = append(entries, e.Clone()), append(indexes, i)
+		}
+	}
+	return entries, indexes
+}
+
+// discarder returns a function that removes what interrupted attempts have left at the destination.
+func (l *batchLogic) discarder() func(context.Context) {
+	entries, _ := l.pendingSmall()
+	if !l.resumed || len(entries) == 0 || l.body.GetDeletes() {
+		return func(context.Context) {}
+	}
+	open := l.mirrorOpener()
+	return func(c context.Context) {
+		c, cancel := context.WithTimeout(c, AskTimeout)
+		defer cancel()
+		if m, err := open(); err == nil && l.guard(c) == nil {
+			m.Discard(c, entries)
+		}
+	}
+}
+
+// startSmall starts the attempt that has received its slot.
+func (l *batchLogic) startSmall(ctx actor.Context) {
+	s, report, open, deletes := l.small, l.Reporter(ctx), l.mirrorOpener(), l.body.GetDeletes()
+	entries, indexes := l.pendingSmall()
+	hooks := mirror.Hooks{
+		Resumed: l.resumed, Guard: l.guard, Connection: s.connect, Transferred: l.pacer(s),
+		Done:  func(i int, e tree.Entry) { report(&entryDone{indexes[i], e}) },
+		Large: func(i int, e tree.Entry) { report(&largeFound{indexes[i], e}) },
+	}
+	c, stop := context.WithCancel(l.Scope)
+	s.stop, s.began = stop, time.Now()
+	l.Go(ctx, func(context.Context) any {
+		defer stop()
+		m, err := open()
+		switch {
+		case err != nil:
+		case deletes:
+			err = m.Delete(c, entries, hooks)
+		default:
+			err = m.Apply(c, entries, hooks)
+		}
+		panics.Raise(err)
+		if err == nil || c.Err() != nil {
+			return &smallEnded{stopped: c.Err() != nil}
+		}
+		return &smallEnded{err: record.AsError(err)}
+	})
+}
+
+// pacer returns the function that counts the bytes of an attempt and applies all rate limits.
+func (l *batchLogic) pacer(s *smallFiles) func(context.Context, int) error {
+	t, host := &l.spec.Template, l.host()
+	path, count := l.cfg.Batches.Links.Path(host, t.Direction), l.cfg.Batches.Meter.Received
+	if t.Direction == request.Upload {
+		count = l.cfg.Batches.Meter.Sent
+	}
+	var limiter *rate.Limiter
+	if t.RateLimit > 0 {
+		limiter = rate.NewLimiter(rate.Limit(t.RateLimit), int(max(minRateBurst, min(t.RateLimit/10, 1<<20))))
+		limiter.AllowN(time.Now(), limiter.Burst()) // or each batch would add a burst to the run's rate
+	}
+	return func(c context.Context, n int) error {
+		count(host, int64(n))
+		for rest := n; limiter != nil && rest > 0; rest -= limiter.Burst() {
+			if err := limiter.WaitN(c, min(rest, limiter.Burst())); err != nil {
+				return err
+			}
+		}
+		defer s.moved.Add(int64(n))
+		return path.Wait(c, n)
+	}
+}
+
+func (l *batchLogic) onEntryDone(msg *entryDone) {
+	if s := l.small; s != nil {
+		s.done++
+		s.settled = min(s.settled+msg.entry.Size(), s.moved.Load())
+	}
+	l.settle(msg.index, msg.entry)
+	l.noteProgress()
+}
+
+// noteProgress clears the problem of the run.
+func (l *batchLogic) noteProgress() {
+	if !l.givenUp {
+		l.problem, l.failures = nil, 0
+	}
+}
+
+func (l *batchLogic) onSmallEnded(ctx actor.Context, msg *smallEnded) {
+	l.resumed = true
+	if msg.err == nil && !msg.stopped && l.remaining() > int64(len(l.large)) {
+		msg.err = errcode.Errorf(errcode.Internal, "the batch %s has entries that it cannot carry out", l.At.ID)
+	}
+	if msg.err != nil {
+		l.onProblem(msg.err)
+		wait := min(msg.err.RetryAfter, maxHostBusy)
+		l.cfg.Batches.Meter.HostFailed(l.host(), wait)
+		if wait > 0 {
+			ctx.Send(l.cfg.Batches.Admission, &admission.HostBusy{Host: l.host(), Until: time.Now().Add(wait)})
+		}
+	}
+	l.releaseSlot(ctx)
+}
+
+// onProblem decides whether to wait out a problem of the whole run. As for a transfer, a full or
+// unreachable store and a missing network do not use up the retries.
+func (l *batchLogic) onProblem(err *errcode.Error) {
+	if l.givenUp {
+		return
+	}
+	l.problem = err
+	l.failures++
+	outage := err.Code == errcode.StoreFull || err.Code == errcode.StoreUnavailable || err.Code == errcode.Offline
+	l.givenUp = !outage && (!err.Code.Retryable() || l.failures > l.spec.Template.Retries)
+	l.notBefore = time.Now().Add(max(min(transfer.Backoff(l.failures, l.cfg.Random()), maxProblemWait), min(err.RetryAfter, maxHostBusy)))
+}
