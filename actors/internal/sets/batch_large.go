@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -13,6 +14,7 @@ import (
 	"godwit/storage/mirror"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 	"godwit/transfer/tree"
 )
@@ -42,7 +44,8 @@ type (
 	// largeEnded has an entry that is still pending if the work was stopped or there is an error.
 	largeEnded struct {
 		entryDone
-		err *errcode.Error
+		err       *errcode.Error
+		exhausted bool
 	}
 )
 
@@ -92,7 +95,7 @@ func (l *batchLogic) startLarge(ctx actor.Context, i int, f *largeFile) {
 			err = job.run(c, m)
 		}
 		panics.Raise(err)
-		msg := &largeEnded{entryDone: entryDone{i, job.entry}}
+		msg := &largeEnded{entryDone: entryDone{i, job.entry}, exhausted: job.exhausted}
 		if err != nil && c.Err() == nil {
 			msg.err = record.AsError(err)
 		}
@@ -107,6 +110,8 @@ func (l *batchLogic) onLargeEnded(msg *largeEnded) {
 		delete(l.large, msg.index)
 		l.settle(msg.index, msg.entry)
 		l.noteProgress()
+	case msg.err != nil && msg.exhausted:
+		l.problem, l.givenUp = msg.err, true
 	case msg.err != nil && !time.Now().Before(l.notBefore): // transfers that fail together count once
 		l.onProblem(msg.err)
 	}
@@ -121,6 +126,8 @@ type largeCopy struct {
 	entry    tree.Entry
 	guard    func(context.Context) error
 	progress func(done int64, reason string)
+	// exhausted: the transfer has failed after all its retries.
+	exhausted bool
 }
 
 // run settles the entry, or returns a problem of the whole run.
@@ -135,13 +142,17 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 	if hasCode(err, errcode.NotFound) { // a user or an earlier batch has deleted the transfer
 		end, err = c.transfer(ctx, &spec)
 	}
-	if err == nil && end.Phase == transfer.PhaseFailed {
-		err = end.Err
-	}
-	if err != nil {
+	switch {
+	case err != nil && (ctx.Err() != nil || mirror.StopsRun(record.AsError(err))):
+		return err
+	case err != nil:
 		return c.fail(ctx, m, record.AsError(err))
-	}
-	if end.Phase == transfer.PhaseCanceled {
+	case end.Phase == transfer.PhaseFailed && concernsRun(end.Err):
+		c.exhausted = true
+		return end.Err
+	case end.Phase == transfer.PhaseFailed:
+		return c.fail(ctx, m, end.Err)
+	case end.Phase == transfer.PhaseCanceled:
 		c.entry.Fail(errcode.Errorf(errcode.State, "the transfer %s was canceled; run the sync again to copy the file", c.id))
 		return nil
 	}
@@ -151,6 +162,7 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 	if end.Skipped {
 		return m.FinishExisting(ctx, &c.entry)
 	}
+	c.entry.Source = copiedVersion(*c.entry.Source, end)
 	if err := m.Finish(ctx, &c.entry); err != nil {
 		return err
 	}
@@ -158,6 +170,38 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 		s.CRC64, s.HasCRC64 = end.CRC64, end.HasCRC64
 	}
 	return nil
+}
+
+// concernsRun reports whether the error of a failed transfer would fail every other file too.
+func concernsRun(err *errcode.Error) bool {
+	switch err.Code {
+	case errcode.Connect, errcode.DNSTemporary, errcode.Offline, errcode.TLSHandshake, errcode.StoreFull, errcode.StoreUnavailable:
+		return true
+	}
+	return mirror.StopsRun(err) && !err.Code.Retryable()
+}
+
+// copiedVersion returns the version of the source that a transfer has copied. That is the listed
+// version unless the transfer proves a change: some servers format versions differently in listings.
+func copiedVersion(listed tree.Version, end *transfer.State) *tree.Version {
+	copied := tree.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
+	copied.ModTime, _ = time.Parse(time.RFC1123, end.Gen.Validator.LastModified) // zero if unknown
+	if pin := end.Spec.Outgoing.SourcePin; end.Spec.Direction == request.Upload {
+		copied.ETag, copied.ModTime = pin.ETag, pin.Modified.Truncate(time.Second)
+	}
+	changed := listed.Size >= 0 && listed.Size != copied.Size
+	switch {
+	case listed.ETag == "":
+		copied.ETag = ""
+		timed := !listed.ModTime.IsZero() && !copied.ModTime.IsZero() && listed.Precision <= time.Second
+		changed = changed || timed && listed.ModTime.Unix() != copied.ModTime.Unix()
+	case copied.ETag != "" && locator.SchemeOf(end.Spec.Source).HasBuckets():
+		changed = changed || strings.Trim(listed.ETag, `"`) != strings.Trim(copied.ETag, `"`)
+	}
+	if changed {
+		return &copied
+	}
+	return &listed
 }
 
 // transfer runs the transfer to its end.
@@ -191,8 +235,6 @@ func waitReason(s *transfer.State) string {
 // fail settles the entry after an error that concerns only this file.
 func (c *largeCopy) fail(ctx context.Context, m *mirror.Mirror, err *errcode.Error) error {
 	switch {
-	case ctx.Err() != nil, mirror.StopsRun(err), isRoutingError(err):
-		return err
 	case err.Code == errcode.DestExists:
 		return m.FinishExisting(ctx, &c.entry)
 	case err.Code == errcode.SourceMissing, err.Status == 404 && c.spec.Template.Direction == request.Download:

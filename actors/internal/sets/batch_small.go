@@ -301,7 +301,7 @@ func (l *batchLogic) noteProgress() {
 }
 
 func (l *batchLogic) onSmallEnded(ctx actor.Context, msg *smallEnded) {
-	l.resumed = true
+	l.resumed = l.resumed || msg.stopped || msg.err != nil
 	if msg.err == nil && !msg.stopped && l.remaining() > int64(len(l.large)) {
 		msg.err = errcode.Errorf(errcode.Internal, "the batch %s has entries that it cannot carry out", l.At.ID)
 	}

@@ -54,13 +54,6 @@ type Transfers interface {
 	WithPrefix(ctx context.Context, prefix string) ([]string, error)
 }
 
-// isRoutingError reports whether a request has failed because its transfer is moving or its node is
-// unreachable.
-func isRoutingError(err error) bool {
-	code := record.AsError(err).Code
-	return code == errcode.ShuttingDown || code == errcode.NotOwner || code == errcode.NodeUnreachable || code == errcode.Overloaded
-}
-
 func hasCode(err error, code errcode.Code) bool { return errors.Is(err, &errcode.Error{Code: code}) }
 
 // startTransfer creates a transfer, or resumes the one with its id. Unless begun is set, an ended
