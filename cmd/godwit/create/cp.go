@@ -146,7 +146,7 @@ func (c *copyCommand) checkEnds(from, to *pb.Endpoint) error {
 
 func errFolder(name string) error {
 	return &failure.Error{
-		Code: string(errcode.PathInvalid), Message: terminal.Printable(name) + " is a folder", Advice: "cp copies one file: name a file in the folder.",
+		Code: string(errcode.PathInvalid), Message: terminal.Printable(name) + " is a folder", Advice: "cp copies one file: name a file in the folder, or copy the folder with 'godwit sync'.",
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/submit"
-	"godwit/cmd/godwit/terminal"
 	"godwit/internal/manifest"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
@@ -38,6 +37,8 @@ type getCommand struct {
 	base        string
 	// literal: a Metalink is a file like any other.
 	literal bool
+	// recursive: the source is a folder.
+	recursive bool
 	// checksum has the digest of --checksum, if any.
 	checksum content.Checksums
 	// warned has the warnings printed so far.
@@ -63,6 +64,10 @@ on where it was, with a renewed link, another token or host too; when the result
 already in place it says so. Without --server this process does the work; several
 commands on one data folder share one node.
 
+With -r the files in a folder are downloaded into DEST. A URL of SFTP, FTP, WebDAV, S3
+or hf:// may have the wildcards *, ? and [], unless a file has exactly that name. Both
+are one run of 'godwit sync' that deletes nothing.
+
 With --continue or --continue-from only the rest is fetched of what a browser, curl or
 wget has begun. The last 64 KiB of it are compared with the server's, and a declared
 checksum with the whole; with a checksum --continue is the default.
@@ -77,6 +82,8 @@ line, as text or as a table, or are JSON.`,
   godwit get https://example.com/latest.db --if-newer
   godwit get https://example.com/big.iso --continue-from ~/Downloads/big.iso.part
   godwit get -i urls.txt downloads/
+  godwit get -r https://example.com/pub/ mirror/
+  godwit get 'sftp://example.com/out/*.csv' incoming/
   godwit get https://example.com/big.tar.gz -O - | tar xz
   godwit get --server http://127.0.0.1:7480 --detach https://example.com/big.iso s3://bucket/big.iso`,
 		Args: cli.Arguments(0, -1),
@@ -94,6 +101,7 @@ line, as text or as a table, or are JSON.`,
 	fs.StringVarP(&g.folder, "directory-prefix", "P", "", "`folder` for the results, made when there is none")
 	fs.StringVarP(&g.input, "input-file", "i", "", "`file` or URL with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
 	fs.StringVar(&g.base, "base", "", "`URL` that relative URLs in the input file are resolved against")
+	fs.BoolVarP(&g.recursive, "recursive", "r", false, "download all files in the folder URL, and in its subfolders, into DEST")
 	g.addFileFlags(cmd)
 	g.spec.add(cmd)
 	g.Add(cmd)
@@ -111,6 +119,15 @@ func (g *getCommand) addFileFlags(cmd *cobra.Command) {
 
 func (g *getCommand) run(ctx context.Context, args []string) error {
 	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
+	if err := g.resolveIfExists(); err != nil {
+		return err
+	}
+	if g.recursive {
+		return g.downloadFolder(ctx, args)
+	}
+	if done, err := g.downloadMatches(ctx, args); done {
+		return err
+	}
 	return g.download(ctx, args)
 }
 
@@ -142,19 +159,31 @@ func (g *getCommand) download(ctx context.Context, args []string) error {
 		case g.out == "-":
 			return g.ToStdout(ctx, s, all[0].transfer)
 		case g.input == "" && len(all) == 1:
-			return g.One(ctx, s, all[0].transfer)
+			if err := g.One(ctx, s, all[0].transfer); err != nil {
+				return err
+			}
+			g.warnOfIndex(ctx, s, all[0].transfer)
+			return nil
 		}
 		return g.Many(ctx, s, transfers)
 	})
 }
 
-// resolveFlags checks flags that depend on each other, and sets those that follow from others.
-func (g *getCommand) resolveFlags() error {
+// resolveIfExists applies --if-newer to --if-exists.
+func (g *getCommand) resolveIfExists() error {
 	switch {
 	case g.OnlyNewer && g.spec.ifExists != "" && g.spec.ifExists != "overwrite":
 		return failure.Usagef("--if-newer replaces what exists; it does not go with --if-exists %s", g.spec.ifExists)
 	case g.OnlyNewer:
 		g.spec.ifExists = "overwrite"
+	}
+	return nil
+}
+
+// resolveFlags checks flags that depend on each other, and sets those that follow from others.
+func (g *getCommand) resolveFlags() error {
+	if err := g.resolveIfExists(); err != nil {
+		return err
 	}
 	if g.input == "-" && g.spec.body == "-" {
 		return failure.Usagef("standard input can be the list or the body, not both")
@@ -251,8 +280,8 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	for i, arg := range args {
 		switch {
 		case isLocalMetalink(arg):
-		case locator.SchemeOf(arg).HasBuckets() && locator.NamesFolder(arg):
-			return nil, failure.Usagef("%s is a folder; name its objects, or list them in a file for -i", terminal.Printable(arg))
+		case (locator.SchemeOf(arg).HasBuckets() || locator.SchemeOf(arg).ServesFiles()) && locator.NamesFolder(arg):
+			return nil, failure.Usagef("%s is a folder; name a file in it, or download all its files with get -r", locator.ShownLocation(arg))
 		case i > 0 && !isSource(arg):
 			return nil, failure.Usagef("%q is no URL; a destination comes last", arg)
 		case i == 0 && address.IsFile(arg):

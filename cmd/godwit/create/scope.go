@@ -47,6 +47,7 @@ var flagScopes = map[string][]condition{
 
 	// Lists and checksums.
 	"input-file":    nil,
+	"recursive":     nil,
 	"base":          {with("input-file")},
 	"checksum":      {notEmpty("checksum"), waitsToVerify},
 	"checksum-file": {notEmpty("checksum-file"), waitsToVerify},

@@ -1,0 +1,80 @@
+package address
+
+import (
+	"path"
+	"strings"
+
+	"godwit/transfer/locator"
+	"godwit/transfer/tree"
+)
+
+// Wildcard is a source whose path has *, ? or [, split before the first element that has one.
+type Wildcard struct {
+	// Folder is written as the source was.
+	Folder string
+	// Name is the rest of the path without escapes, in case it is the name of a file.
+	Name string
+
+	// pattern is the rest of the path in the syntax of [tree.Filter].
+	pattern string
+}
+
+var (
+	// notWildcards have a meaning in filters that they lack in a source.
+	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
+	// escapedWildcards are literal characters in a URL.
+	escapedWildcards = strings.NewReplacer("%2A", `\*`, "%2a", `\*`, "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
+		"%5C", `\\`, "%5c", `\\`, "%7B", `\{`, "%7b", `\{`, "%7D", `\}`, "%7d", `\}`)
+)
+
+// CutWildcard returns the wildcard in the URL of a file server or a bucket; nil if there is none.
+func CutWildcard(url string) *Wildcard {
+	scheme := locator.SchemeOf(url)
+	_, rest, _ := strings.Cut(url, "://")
+	_, below, _ := strings.Cut(rest, "/")
+	w := cutWildcard(url, below)
+	switch {
+	case w == nil || scheme.HasBuckets():
+		return w
+	case !scheme.ServesFiles():
+		return nil
+	}
+	w.Name, w.pattern = locator.DecodeEscapes(w.Name), locator.DecodeEscapes(escapedWildcards.Replace(w.pattern))
+	return w
+}
+
+// CutRemoteWildcard is [CutWildcard] for REMOTE:PATH.
+func CutRemoteWildcard(arg string) *Wildcard {
+	_, below, _ := strings.Cut(arg, ":")
+	return cutWildcard(arg, below)
+}
+
+// cutWildcard splits an argument that ends with a path.
+func cutWildcard(arg, path string) *Wildcard {
+	first := strings.IndexAny(path, "*?[")
+	if first < 0 {
+		return nil
+	}
+	name := path[strings.LastIndexByte(path[:first], '/')+1:]
+	return &Wildcard{Folder: strings.TrimSuffix(arg, name), Name: name, pattern: notWildcards.Replace(name)}
+}
+
+// Filter returns the filter for the files that match, and with recursive for those in the folders
+// that match. Only ** matches a slash.
+func (w *Wildcard) Filter(recursive bool) *tree.Filter {
+	f := &tree.Filter{Include: []string{"/" + w.pattern}}
+	if !recursive && !strings.Contains(w.pattern, "**") {
+		f.Exclude = []string{"/" + strings.Repeat("*/", strings.Count(w.pattern, "/")+1)}
+	}
+	return f
+}
+
+// FolderName returns the name for a copy of the folder at a URL: that of the folder, the repository,
+// the bucket or the host.
+func FolderName(url string) string {
+	if p, e := locator.ParseRepoPath(url, ""); locator.SchemeOf(url).Hub && e == nil {
+		return locator.SafeName(path.Base(path.Join(p.ID, p.Path)))
+	}
+	place, _ := locator.ParseFolder(url, "") // the sync reports an invalid URL
+	return locator.SafeName(path.Base(path.Join(place.Host, place.Path)))
+}
