@@ -8,6 +8,7 @@ import (
 	"github.com/pkg/sftp"
 
 	"godwit/panics"
+	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 )
@@ -46,6 +47,9 @@ func (h *handle) stat(ctx context.Context) (fileserver.File, error) {
 
 // describe converts the attributes of a file. The library reports a missing size or time as 0.
 func describe(info fs.FileInfo) (fileserver.File, error) {
+	if info.IsDir() {
+		return fileserver.File{}, backend.IsFolder()
+	}
 	if !info.Mode().IsRegular() {
 		return fileserver.File{}, errcode.Errorf(errcode.Status, "the path is not a regular file")
 	}
