@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
@@ -28,9 +27,7 @@ var repoTypes = []string{"models", "datasets", "spaces"}
 
 // repoPattern matches ORG/NAME[@REVISION][/PATH]. Only the refs of pull requests and conversions
 // may contain unescaped slashes.
-var repoPattern = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
-})
+var repoPattern = regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
 
 // ParseRepoPath parses an hf:// URL. Errors name the field and never repeat the URL.
 func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
@@ -47,7 +44,7 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	case first == "buckets", first == "kernels":
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "%s are not supported, only models, datasets and spaces", first)
 	}
-	m := repoPattern().FindStringSubmatch(rest)
+	m := repoPattern.FindStringSubmatch(rest)
 	if m == nil {
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "write %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
 	}

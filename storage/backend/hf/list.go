@@ -79,6 +79,12 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}).List(ctx, opts)
 }
 
+// The types of entries.
+const (
+	typeFile   = "file"
+	typeFolder = "directory"
+)
+
 // treeEntry is an entry of a page of the tree.
 type treeEntry struct {
 	Type string `json:"type"`
@@ -96,13 +102,13 @@ type treeEntry struct {
 func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	name, below := strings.CutPrefix(t.Path, prefix)
 	switch {
-	case t.Path+"/" == prefix && t.Type == "file":
+	case t.Path+"/" == prefix && t.Type == typeFile:
 		return backend.Info{}, errcode.Errorf(errcode.NotFolder, "the URL names a file, not a folder")
 	case !below || name == "":
 		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists an entry of another folder")
-	case t.Type == "directory":
+	case t.Type == typeFolder:
 		return backend.Info{Path: name + "/", Dir: true, Size: content.UnknownSize}, nil
-	case t.Type != "file" || t.Size == nil || *t.Size < 0:
+	case t.Type != typeFile || t.Size == nil || *t.Size < 0:
 		return backend.Info{}, errcode.Errorf(errcode.ListFailed, "the hub lists %q without a known type and size", name)
 	}
 	info, hash := backend.Info{Path: name, Size: *t.Size}, t.OID
