@@ -72,6 +72,9 @@ func wrongCommand(root *cobra.Command, words []string) string {
 	cmd := root
 	for len(words) > 0 && cmd.HasSubCommands() {
 		next, _, err := cmd.Find(words[:1])
+		if next == cmd && strings.Contains(cmd.Use, " ") { // the command has arguments of its own
+			break
+		}
 		if err != nil || next == cmd {
 			return "there is no command " + words[0]
 		}

@@ -14,6 +14,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/client"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/terminal"
@@ -78,16 +80,21 @@ func (a *App) printEntryError(entry *pb.Entry) {
 	fmt.Fprintf(a.Stderr, "godwit: %s: %s\n", ShownPath(client.EntryPath(entry)), terminal.Printable(e.GetMessage()+" ["+e.GetCode()+"]"))
 }
 
+// WriteItem writes one message of a stream: as a line of JSON, or as a YAML document.
+func (a *App) WriteItem(write func(string) error, m proto.Message) error {
+	if a.Format != YAML {
+		return write(CompactJSON(m) + "\n")
+	}
+	text, err := asYAML(encode(m))
+	if err != nil {
+		return err
+	}
+	return write("---\n" + string(text))
+}
+
 func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
-	switch a.Format {
-	case JSON:
-		return out.write(CompactJSON(entry) + "\n")
-	case YAML:
-		text, err := asYAML(encode(entry))
-		if err != nil {
-			return err
-		}
-		return out.write("---\n" + string(text))
+	if a.Format == JSON || a.Format == YAML {
+		return a.WriteItem(out.write, entry)
 	}
 	size, modified, link := "-", "-", ""
 	if entry.Size != nil {

@@ -29,7 +29,7 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 	var t session.Target
 	t.Add(cmd)
 	a.Format = cli.Table
-	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json has an object on each line", cli.Table, cli.JSON, formatCSV)
+	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json has an object on each line", cli.Table, cli.JSON, cli.YAML, formatCSV)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return t.With(cmd.Context(), a, func(s *session.Session) error { return work(cmd.Context(), s, args[0]) })
@@ -104,7 +104,11 @@ func printEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error {
 			header = csvLine("path", "outcome", "pending", "size", "modTime", "etag", "crc64nvme", "errorCode", "errorMessage")
 		}
 		for entry, err := range entries {
-			if err == nil {
+			switch {
+			case err != nil:
+			case a.Format == cli.JSON || a.Format == cli.YAML:
+				err = a.WriteItem(write, entry)
+			default:
 				err = write(header + entryLine(a.Format, entry))
 			}
 			if header = ""; err != nil {
@@ -117,10 +121,7 @@ func printEntries(a *cli.App, entries iter.Seq2[*pb.SyncEntry, error]) error {
 
 func entryLine(format string, e *pb.SyncEntry) string {
 	outcome := terminal.Lowered(e.GetOutcome())
-	switch format {
-	case cli.JSON:
-		return cli.CompactJSON(e) + "\n"
-	case formatCSV:
+	if format == formatCSV {
 		return csvLine(e.GetPath(), outcome, strconv.FormatBool(e.GetPending()), strconv.FormatInt(e.GetSize(), 10),
 			terminal.Stamp(e.GetModTime()), e.GetEtag(), e.GetCrc64Nvme(), e.GetError().GetCode(), e.GetError().GetMessage())
 	}
