@@ -140,6 +140,9 @@ func SyncField(e *errcode.Error) *errcode.Error {
 		return fieldOf(e, (*pb.Sync)(nil), "sync", nil)
 	}
 	inner := *e
-	inner.Field = field
+	if inner.Field = field; field == "" {
+		inner.Field = "sync.template"
+		return &inner
+	}
 	return WithField(&inner, "sync.template.")
 }
