@@ -23,7 +23,7 @@ type SSH = callers.SSH
 // if the node may use no files.
 func (n *Node) newResolver(routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
 	config := routes.Config()
-	r := &backend.Resolver{Rules: n.checkURL, Remotes: n.remotes, Personal: n.role.foreground}
+	r := &backend.Resolver{Rules: n.checkURL, Hidden: n.hidden, Remotes: n.remotes, Personal: n.role.foreground}
 	if files != nil {
 		r.Register(backend.Fixed(file.New(files)), "file")
 	}
@@ -35,6 +35,8 @@ func (n *Node) newResolver(routes *network.Routes, ssh SSH, hub hf.Config, objec
 	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
 	return r
 }
+
+func (n *Node) hidden(folderURL string) func(path string) bool { return n.access.Hidden(folderURL) }
 
 // checkURL applies the access rules to a URL that a request names outside of a transfer.
 func (n *Node) checkURL(url string) *errcode.Error {

@@ -21,6 +21,9 @@ func Fixed(b Backend) Driver {
 type Resolver struct {
 	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
 	Rules func(url string) *errcode.Error
+	// Hidden returns a function that reports whether a path below a folder belongs to the node itself,
+	// such as its state. Both functions may be nil.
+	Hidden func(folderURL string) func(path string) bool
 	// Remotes may be nil if there are none.
 	Remotes Remotes
 	// Personal means that the remotes belong to whoever makes a request, so that the request's network

@@ -19,7 +19,7 @@ const readAheadFiles = 2048
 // with an empty Path; a missing source is such an error.
 func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[tree.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(tree.File) bool) {
-		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, follow: m.rules.Links == tree.LinksFollow, yield: yield}
+		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, follow: m.rules.Links == tree.LinksFollow, yield: m.guardWrites(yield)}
 		if err := l.list(ctx); err != nil {
 			yield(tree.File{Err: err})
 		}
@@ -78,8 +78,11 @@ type lister struct {
 // list returns the error that ends the listing.
 func (l *lister) list(ctx context.Context) *errcode.Error {
 	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
+	opts.Skip = l.hidden
 	if len(l.filter.Include)+len(l.filter.Exclude)+len(l.filter.Files) > 0 {
-		opts.Skip = func(path string) bool { return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) }
+		opts.Skip = func(path string) bool {
+			return strings.HasSuffix(path, "/") && l.filter.SkipsFolder(path) || l.hidden != nil && l.hidden(path)
+		}
 	}
 	for info, err := range l.Backend.(backend.Lister).List(ctx, l.folder, opts) {
 		f := tree.File{Path: info.Path, Version: l.version(info)}

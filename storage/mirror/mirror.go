@@ -51,6 +51,8 @@ type end struct {
 	// store is nil for a server, and files is nil unless the folder is local.
 	store storage.ObjectStore
 	files *dir.Objects
+	// hidden reports whether a path belongs to the node itself; nil if none can.
+	hidden func(path string) bool
 }
 
 // New returns the Mirror for a run of a normalized spec, whose URLs have passed the access rules. New
@@ -91,6 +93,7 @@ func newEnd(backends *backend.Resolver, folder backend.Location, followLinks boo
 	if _, lists := b.(backend.Lister); !lists {
 		return nil, errcode.Errorf(errcode.URLScheme, "%s:// URLs cannot be listed", x.scheme.Name)
 	}
+	x.hidden = hiddenIn(backends, folder.URL, followLinks)
 	switch b := b.(type) {
 	case *file.Backend:
 		if x.files = b.Files(); !followLinks {

@@ -1,0 +1,58 @@
+package mirror
+
+import (
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/tree"
+)
+
+// hiddenIn returns a function that reports whether a path below a folder belongs to the node, or nil.
+func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
+	switch {
+	case followLinks && backends.Rules != nil: // any path may lead there
+		return func(path string) bool { return backends.Rules(locator.BelowURL(folder, path)) != nil }
+	case backends.Hidden != nil:
+		return backends.Hidden(folder)
+	}
+	return nil
+}
+
+// guardWrites replaces the files of the source that would be written among the node's own files by
+// a gap.
+func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {
+	reported := ""
+	return func(f tree.File) bool {
+		own := m.destination.hiddenPart(f.Path)
+		if own == "" && m.backup != nil {
+			own = m.backup.hiddenPart(f.Path)
+		}
+		switch {
+		case own == "":
+			return yield(f)
+		case own == reported || !m.rules.Filter.SelectsPath(f.Path):
+			return true
+		}
+		reported = own
+		return yield(tree.File{Path: own, Err: errcode.Errorf(errcode.PathDenied, "godwit keeps its state or its keys at this path of the destination; exclude the path")})
+	}
+}
+
+// hiddenPart returns the shortest leading part of a path that belongs to the node, with a final
+// slash, or "".
+func (x *end) hiddenPart(path string) string {
+	if x.hidden == nil || path == "" {
+		return ""
+	}
+	for i := range len(path) {
+		if path[i] == '/' && x.hidden(path[:i+1]) {
+			return path[:i+1]
+		}
+	}
+	if x.hidden(path) {
+		return strings.TrimSuffix(path, "/") + "/"
+	}
+	return ""
+}
