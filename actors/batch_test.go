@@ -40,21 +40,8 @@ type batchFixture struct {
 	backends *backend.Resolver
 	store    *pages.Store
 	prefix   string
-	// outage makes reads of the source fail with this error.
+	// outage is the error of every attempt to reach the folders, or nil.
 	outage atomic.Pointer[errcode.Error]
-}
-
-// failingSource is a folder whose files cannot be opened during an outage.
-type failingSource struct {
-	*file.Backend
-	fixture *batchFixture
-}
-
-func (s failingSource) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
-	if err := s.fixture.outage.Load(); err != nil {
-		return nil, err
-	}
-	return s.Backend.Open(ctx, req)
 }
 
 func newBatchFixture(b *bubble, rate int64) *batchFixture {
@@ -64,7 +51,12 @@ func newBatchFixture(b *bubble, rate int64) *batchFixture {
 		b.Fatal(err)
 	}
 	f := &batchFixture{bubble: b, from: b.TempDir(), to: b.TempDir(), backends: &backend.Resolver{}, prefix: pages.Prefix("s", time.Now())}
-	f.backends.Register(backend.Fixed(failingSource{file.New(files), f}), "file")
+	f.backends.Register(func(backend.Location) (backend.Backend, error) {
+		if err := f.outage.Load(); err != nil {
+			return nil, err
+		}
+		return file.New(files), nil
+	}, "file")
 	f.store = pages.Open(b.records, f.prefix)
 	template := request.Spec{Source: "file://" + f.from + "/", Destination: "file://" + f.to + "/", RateLimit: rate, Retries: 10}
 	spec, invalid := tree.Normalize(tree.Spec{Name: "s", Template: template, Delete: tree.DeleteAll})
@@ -201,7 +193,7 @@ func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
 func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
 	for crashed, n := true, 0; crashed; n++ {
 		inBubble(t, 1, func(b *bubble) {
-			f, writes, reached := newBatchFixture(b, 100), 0, atomic.Bool{}
+			f, writes, reached := newBatchFixture(b, 1024), 0, atomic.Bool{}
 			b.hook = func(c storagetest.Call) storagetest.Fault {
 				if reached.Load() {
 					return storagetest.Fault{Delay: time.Hour}
@@ -214,7 +206,7 @@ func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
 				}
 				return storagetest.Fault{}
 			}
-			f.write(f.from, "f", 3, 500)
+			f.write(f.from, "f", 3, 5000)
 			sys, create := b.node(), f.plan("b1")
 			for status := (&recordpb.BatchStatus{}); !reached.Load() && status.GetResult() == nil; settle(time.Second) {
 				status, _ = f.try(sys, "b1", message.OpCreate, create)
@@ -316,16 +308,16 @@ func TestBatchReportsProblemsOfTheRun(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
 		f.write(f.from, "f", 5, 100)
-		sys := b.node()
+		sys, first, second := b.node(), f.plan("b1"), f.plan("b2")
 		f.outage.Store(errcode.Errorf(errcode.Login, "the login was refused"))
-		f.ask(sys, "b1", message.OpCreate, f.plan("b1"))
+		f.ask(sys, "b1", message.OpCreate, first)
 		if status := f.poll(sys, "b1", time.Minute); status.GetError().GetCode() != string(errcode.Login) || status.GetResult().GetCounts().GetPendingFiles() != 5 {
 			t.Errorf("status %v, want an end with the error and pending entries", status)
 		}
 		f.ask(sys, "b1", message.OpDelete, nil)
 
 		f.outage.Store(errcode.Errorf(errcode.Offline, "there is no network"))
-		f.ask(sys, "b2", message.OpCreate, f.plan("b2"))
+		f.ask(sys, "b2", message.OpCreate, second)
 		if status := f.poll(sys, "b2", 10*time.Minute); status.GetResult() != nil || !strings.Contains(status.GetReason(), "no network") {
 			t.Errorf("status %v, want a batch that waits", status)
 		}
@@ -355,7 +347,7 @@ func TestBatchDeletesOnlyWhenAsked(t *testing.T) {
 
 func TestBatchesShareTheConnectionsToAHost(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
-		f := newBatchFixture(b, 1000)
+		f := newBatchFixture(b, 1024)
 		b.config = func(c *actors.Config) { c.Backends, c.HostConnections = f.backends, 2 }
 		sys := b.node()
 		for _, id := range []string{"a", "b"} {

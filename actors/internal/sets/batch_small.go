@@ -226,7 +226,7 @@ func (l *batchLogic) discarder() func(context.Context) {
 		c, cancel := context.WithTimeout(c, AskTimeout)
 		defer cancel()
 		if m, err := open(); err == nil && l.guard(c) == nil {
-			m.Discard(c, entries)
+			_ = m.Discard(c, entries) // listings ignore a temporary file that stays
 		}
 	}
 }
