@@ -43,6 +43,8 @@ type smallFiles struct {
 	// change is the last limit that is not applied yet. reducing: a goroutine collects connections.
 	change   *admission.ConnectionsChanged
 	reducing bool
+	// surrendered passes a connection to that goroutine.
+	surrendered chan struct{}
 	// moved counts the bytes that were read, settled those of finished entries, and done the entries.
 	moved         atomic.Int64
 	settled, done int64
@@ -80,9 +82,18 @@ func (s *smallFiles) inFlight() int64 {
 func (s *smallFiles) connect(ctx context.Context) (release func(), err error) {
 	select {
 	case <-s.connections:
-		return func() { s.connections <- struct{}{} }, nil
+		return s.disconnect, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
+	}
+}
+
+// disconnect frees a connection. A lower limit takes precedence over the files that wait.
+func (s *smallFiles) disconnect() {
+	select {
+	case s.surrendered <- struct{}{}:
+	default:
+		s.connections <- struct{}{}
 	}
 }
 
@@ -101,7 +112,7 @@ func (l *batchLogic) advanceSmall(ctx actor.Context) {
 	case l.restriction != "":
 		l.stopSmall(ctx)
 	case l.small == nil:
-		l.small = &smallFiles{connections: make(chan struct{}, maxBatchConnections)}
+		l.small = &smallFiles{connections: make(chan struct{}, maxBatchConnections), surrendered: make(chan struct{})}
 		ctx.Send(l.cfg.Batches.Admission, &admission.Request{
 			ID: l.At.ID, ReplyTo: ctx.Self(), Host: l.host(), Group: t.ID, Priority: t.Priority,
 			Rank: request.Rank(t.Priority, record.FromTimestamp(l.body.GetCreated())), Started: l.resumed, NotBefore: l.notBefore,
@@ -164,7 +175,10 @@ func (l *batchLogic) changeConnections(ctx actor.Context, s *smallFiles) {
 	s.change, s.allowed, s.reducing = nil, limit, true
 	l.Go(ctx, func(c context.Context) any {
 		for range excess {
-			if _, err := s.connect(c); err != nil {
+			select {
+			case <-s.surrendered:
+			case <-s.connections:
+			case <-c.Done():
 				return nil
 			}
 		}
