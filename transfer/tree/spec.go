@@ -34,7 +34,7 @@ type Spec struct {
 	Name string
 	// Template has what all files share. Source and Destination are folders. Besides them only
 	// accounts, headers, network settings, ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, Labels, WhileAttached and RateLimit are set. RateLimit is for the whole run.
+	// PartSize, Retries, Labels and RateLimit are set. RateLimit is for the whole run.
 	Template request.Spec
 
 	Filter  Filter
@@ -171,11 +171,11 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return errcode.Invalid(errcode.URLScheme, "source", "%s:// has no folders that can be listed", source.Scheme.Name)
 	case !writable(destination.Scheme):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "the destination of a sync is a path or begins with %s", locator.Prefixes(writable))
-	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || t.ContinueFrom != "" || t.RandomAccess ||
+	case t.ID != "" || len(t.Mirrors) > 0 || t.HasChecksum() || t.WantSHA256 || t.Size > 0 || t.ContinueFrom != "" || t.RandomAccess || t.WhileAttached ||
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || !reflect.ValueOf(t.Outgoing).IsZero():
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
-			"objectHeaders, priority, costPolicy, limitRate, connections, partSize, retries, labels and whileAttached")
+			"objectHeaders, priority, costPolicy, limitRate, connections, partSize, retries and labels")
 	}
 	t.Source, t.Destination, t.Size = source.String(), destination.String(), content.UnknownSize
 	t.Direction = request.DirectionTo(t.Destination)
