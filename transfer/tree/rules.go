@@ -60,6 +60,8 @@ type Rules struct {
 	Links    LinkMode
 	// Folders: the destination has folders, unlike a bucket, so a file a rules out a file a/b.
 	Folders bool
+	// Hashes: the ETags of the source are hashes of the content, so that another ETag proves a change.
+	Hashes bool
 	// Run is the number of the run, from 1, and Started is its start.
 	Run     int64
 	Started time.Time
@@ -220,7 +222,7 @@ func (r *Rules) decideKnown(e *Entry) {
 	switch {
 	case sameSource && sameDestination && (s.Kind == Link || !was.Recent && r.Compare != CompareChecksum):
 		e.Succeed(Unchanged, was)
-	case !mayBeEqual(s, d):
+	case !mayBeEqual(s, d), r.Hashes && r.Compare != CompareSize && sameDestination && s.ETag != "" && was.Source.ETag != "" && s.ETag != was.Source.ETag:
 		r.Differs(e)
 	case s.Kind == Link:
 		e.Succeed(Unchanged, r.InSync(*s, *d))

@@ -101,7 +101,7 @@ func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	return &Rules{
 		Filter: s.Filter, Compare: s.Compare, IfExists: s.IfExists, Delete: s.Delete, Links: s.Links,
-		Folders: !locator.SchemeOf(s.Template.Destination).HasBuckets(), Run: run, Started: started,
+		Folders: !locator.SchemeOf(s.Template.Destination).HasBuckets(), Hashes: locator.SchemeOf(s.Template.Source).Hub, Run: run, Started: started,
 	}
 }
 

@@ -94,6 +94,10 @@ func (c *Client) open(ctx context.Context, req backend.Request, file locator.Rep
 		get.Offset, get.Length, get.Whole = 0, 1, false
 	}
 	r, header, e := c.send(ctx, get, file)
+	if e != nil && e.Status == http.StatusBadRequest && get.Whole { // the CDN sends very large files only in ranges
+		get.Offset, get.Length, get.Whole = 0, content.UnknownSize, false
+		r, header, e = c.send(ctx, get, file)
+	}
 	if e != nil {
 		if e.Code == errcode.SourceMissing && c.isFolder(ctx, at, file) {
 			e = backend.IsFolder()

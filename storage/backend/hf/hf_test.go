@@ -81,7 +81,9 @@ func TestEveryFileHasTheListedHash(t *testing.T) {
 			if count++; err != nil {
 				t.Fatal(err)
 			}
-			r, got := read(t, c, at(model+"/"+info.Path).Request())
+			req := at(model + "/" + info.Path).Request()
+			req.Whole = true
+			r, got := read(t, c, req)
 			d := content.NewDigester(r.Checksum.Algorithm)
 			_, _ = d.Write(got)
 			sum, other := d.Sums()
