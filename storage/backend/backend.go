@@ -136,6 +136,12 @@ type Remover interface {
 	Remove(ctx context.Context, at Location) error
 }
 
+// FolderRemover is a Backend on a server that removes empty folders.
+type FolderRemover interface {
+	// RemoveFolder removes an empty folder, and fails for anything else.
+	RemoveFolder(ctx context.Context, at Location) error
+}
+
 // Copier is a [PartWriter] whose server copies its own files, with the same credentials at both ends.
 // Errors are of type *storage.Error, as those of the store.
 type Copier interface {

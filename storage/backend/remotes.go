@@ -173,6 +173,16 @@ func (b atRemote) Remove(ctx context.Context, at Location) error {
 	})
 }
 
+// RemoveFolder implements [FolderRemover].
+func (b atRemote) RemoveFolder(ctx context.Context, at Location) error {
+	return b.call(ctx, at.URL, true, func(found Backend, r *remote.Remote) error {
+		if remover, ok := found.(FolderRemover); ok {
+			return remover.RemoveFolder(ctx, b.location(r, at))
+		}
+		return unable("remove folders", at.URL)
+	})
+}
+
 func unable(action, url string) error {
 	return errcode.Errorf(errcode.URLScheme, "godwit cannot %s at %s:// URLs", action, locator.SchemeOf(url).Name)
 }

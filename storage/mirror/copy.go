@@ -93,7 +93,7 @@ func (t *task) makeRoom(ctx context.Context) error {
 		return err
 	}
 	// After an interruption the destination may be the new file, which must not replace the backup.
-	if t.backup != nil && (!t.doubt || matches(t.Destination, now)) {
+	if t.backup != nil && (!t.doubt || matches(t.Destination, now) || now.Size != t.Source.Size) {
 		if err := t.backUp(ctx, now); err != nil {
 			return err
 		}

@@ -49,7 +49,17 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 	}
 	if x := p.destination; x.files != nil {
 		_ = x.files.RemoveFolder(ctx, x.name(folder))
+	} else if remover, ok := x.Backend.(backend.FolderRemover); ok && x.store == nil && x.isEmpty(ctx, folder) {
+		_ = remover.RemoveFolder(ctx, x.at(folder))
 	}
+}
+
+// isEmpty lists a folder before it is removed, because some servers remove folders with their content.
+func (x *end) isEmpty(ctx context.Context, folder string) bool {
+	for range x.Backend.(backend.Lister).List(ctx, x.at(folder+"/"), backend.ListOptions{}) {
+		return false
+	}
+	return true
 }
 
 func (t *task) delete(ctx context.Context) error {

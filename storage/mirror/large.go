@@ -6,9 +6,16 @@ import (
 	"godwit/transfer/tree"
 )
 
-// prepareLarge does what a transfer would not: it refuses a path through a local link, and makes the
-// backup.
+// prepareLarge does what a transfer would not: it gets an exact version of the source, refuses a path
+// through a local link, and makes the backup.
 func (t *task) prepareLarge(ctx context.Context) error {
+	if !exact(t.Source) {
+		if v, err := t.source.stat(ctx, t.Path); err != nil {
+			return err
+		} else if v != nil {
+			t.Source = v
+		}
+	}
 	if x := t.destination; x.files != nil {
 		if err := t.guard(ctx); err != nil {
 			return err
@@ -28,10 +35,17 @@ func (m *Mirror) Finish(ctx context.Context, e *tree.Entry) error {
 		if err == nil {
 			written, err = t.keepMode(ctx, written)
 		}
-		if err == nil {
-			t.Succeed(t.Outcome, t.rules.InSync(*t.Source, written))
+		if err != nil {
+			return err
 		}
-		return err
+		source := *t.Source
+		if !exact(&source) { // the caller has kept the listed version; the copy has the time of its source
+			if v, _ := t.source.stat(ctx, t.Path); v != nil && v.Size == written.Size && sameTime(v, &written) {
+				source = *v
+			}
+		}
+		t.Succeed(t.Outcome, t.rules.InSync(source, written))
+		return nil
 	})
 }
 

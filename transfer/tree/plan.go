@@ -29,8 +29,8 @@ const (
 type Cursor struct {
 	// After is the last path that was decided.
 	After string
-	// Files are the source's paths up to After that begin After, such as a for a.txt: a later path
-	// a/b would collide with them.
+	// Files are the source's paths and the destination's links up to After that begin After, such as
+	// a for a.txt: a later path a/b would collide with them.
 	Files []string
 	// Listed counts the selected files up to After, Paths all paths.
 	Listed Listed
@@ -151,8 +151,10 @@ func (p *planner) step(path string) bool {
 	if source != nil && p.rules.Folders && e.Outcome != Ignored && e.Outcome != Skipped && e.Outcome != Failed {
 		if file := p.fileAbove(path); file != "" {
 			e.Run = p.rules.Run
-			e.Fail(errcode.Errorf(errcode.NameCollision, "the source also has the file %.200q, so the destination cannot have a folder of that name", file))
+			e.Fail(errcode.Errorf(errcode.NameCollision, "%.200q is a file of the source or a link at the destination, so the destination cannot have a folder of that name", file))
 		}
+	} else if destination != nil && destination.Kind == Link {
+		p.fileAbove(path) // a server would follow the link
 	}
 	if keep {
 		p.add(e)

@@ -38,6 +38,23 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %s", replyOf(err))
 }
 
+// RemoveFolder implements [backend.FolderRemover].
+func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
+	u, err := c.parse(at.URL)
+	if err != nil {
+		return err
+	}
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.ftp.RemoveDir(pathOf(u)) })
+	switch {
+	case err == nil:
+		c.give(on)
+		return nil
+	case codeOf(err) == 0:
+		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+	}
+	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %s", replyOf(err))
+}
+
 // lacks reports whether a listing shows that a file does not exist. FTP has one reply for files that
 // are missing and for files that are protected.
 func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {

@@ -265,3 +265,22 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	}
 	return nil
 }
+
+// RemoveFolder implements [backend.FolderRemover].
+func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
+	u, err := url.Parse(at.URL)
+	if err != nil {
+		return errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(at.Network.FirstByteTimeout, openTimeout))
+	defer cancel()
+	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), func(s *session) error { return s.sftp.RemoveDirectory(pathOf(u)) })
+	switch {
+	case isRefusal(err):
+		return errcode.Errorf(errcode.Status, "the server refuses to remove the folder")
+	case err != nil:
+		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+	}
+	c.give(s)
+	return nil
+}

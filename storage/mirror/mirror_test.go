@@ -1,0 +1,334 @@
+package mirror_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"godwit/storage/backend"
+	"godwit/storage/mirror"
+	"godwit/storage/s3/s3test"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+var destinations = []string{"file", "s3", "sftp", "ftp", "webdav"}
+
+// noReads stops a page that reads content.
+var noReads = mirror.Hooks{Transferred: func(context.Context, int) error { return errors.New("content was read") }}
+
+func TestAllPairs(t *testing.T) {
+	for _, source := range append([]string{"http"}, destinations...) {
+		for _, destination := range destinations {
+			t.Run(source+" to "+destination, func(t *testing.T) {
+				t.Parallel()
+				p := newPair(t, source, destination)
+				p.from.put("a b%41#?.txt", "odd")
+				p.from.put("empty", "")
+				p.from.put("sub/deep/gone", "one")
+				p.from.put("z", "first")
+				p.run("a b%41#?.txt=new", "empty=new", "sub/deep/gone=new", "z=new")
+				p.to.expect(p.from.files())
+				p.finish(p.plan(), noReads)
+
+				p.from.put("z", "other")
+				p.from.remove("sub/deep/gone")
+				if p.from.folder != "" {
+					must(t, os.RemoveAll(filepath.Join(p.from.folder, "sub")))
+				}
+				p.to.remove("empty")
+				backup := p.to.beside("backup")
+				p.spec.BackupDir = backup.URL
+				p.run("empty=repaired", "sub/deep/gone=deleted", "z=changed")
+				p.to.expect(p.from.files())
+				backup.expect(map[string]string{"sub/deep/gone": "one", "z": "first"})
+				if _, err := os.Stat(filepath.Join(p.to.folder, "sub")); err == nil && destination != "webdav" {
+					t.Error("the emptied folder is still there")
+				}
+			})
+		}
+	}
+}
+
+// The entries of a page are carried out twice, as after a crash before their results were recorded.
+func TestRepeatedPage(t *testing.T) {
+	for _, destination := range destinations {
+		t.Run(destination, func(t *testing.T) {
+			t.Parallel()
+			p := newPair(t, "file", destination)
+			p.from.put("a", "content")
+			p.from.put("taken", "ours")
+			entries := p.plan()
+			p.to.put("taken", "them")
+			p.finish(slices.Clone(entries), mirror.Hooks{}, "a=new", "taken=dest.exists")
+			p.finish(slices.Clone(entries), mirror.Hooks{}, "a=new", "taken=dest.exists")
+			hooks := mirror.Hooks{}
+			if destination == "file" || destination == "s3" {
+				hooks = noReads
+			}
+			hooks.Resumed = true
+			p.finish(entries[:1], hooks, "a=new")
+			p.to.expect(map[string]string{"a": "content", "taken": "them"})
+		})
+	}
+}
+
+func TestChangesAfterTheListing(t *testing.T) {
+	for _, source := range append([]string{"http"}, destinations...) {
+		t.Run(source, func(t *testing.T) {
+			t.Parallel()
+			p := newPair(t, source, "file")
+			for _, name := range []string{"back", "edited", "stays"} {
+				p.from.put(name, "old")
+			}
+			p.run("back=new", "edited=new", "stays=new")
+			p.from.remove("back")
+			p.from.remove("edited")
+			p.from.put("grows", "short")
+			p.from.put("vanishes", "x")
+			entries := p.plan()
+			p.from.put("back", "old")
+			p.to.put("edited", "new")
+			p.from.put("grows", "much longer")
+			p.from.remove("vanishes")
+			p.finish(entries, mirror.Hooks{}, "back=list.failed", "edited=skipped", "grows=new", "vanishes=vanished")
+			p.to.expect(map[string]string{"back": "old", "edited": "new", "grows": "much longer", "stays": "old"})
+		})
+	}
+}
+
+func TestMissingSource(t *testing.T) {
+	p := newPair(t, "file", "file")
+	if p.plan(); len(p.gaps) != 1 || p.gaps[0].AtDestination || p.gaps[0].Err.Code != errcode.SourceMissing {
+		t.Fatalf("gaps: %v", p.gaps)
+	}
+	p.from.put("a", "x")
+	entries := p.plan()
+	must(t, os.RemoveAll(p.from.folder))
+	if err := p.Apply(t.Context(), entries, mirror.Hooks{}); err == nil || entries[0].Action != tree.Copy {
+		t.Errorf("a source that is gone: %v, %+v", err, entries[0])
+	}
+}
+
+func TestUnsafeNamesFailAlone(t *testing.T) {
+	p := newPair(t, "s3", "file")
+	for _, name := range []string{"../up", "a", "a/b", "c//d", "ok"} {
+		p.from.put(name, "x")
+	}
+	p.run("../up=path.escape", "a=new", "a/b=name.collision", "c//d=path.invalid", "ok=new")
+	p.to.beside("").expect(map[string]string{"to/a": "x", "to/ok": "x"})
+}
+
+func TestNothingIsWrittenThroughLinks(t *testing.T) {
+	for _, destination := range []string{"file", "sftp"} {
+		p := newPair(t, "file", destination)
+		outside := p.to.beside("to/outside")
+		outside.put("file", "precious")
+		p.from.put("early/file", "x")
+		must(t, os.Symlink("outside", filepath.Join(p.to.folder, "early")))
+		p.run("early/file=name.collision")
+		if destination == "file" {
+			p.from.put("late/file", "x")
+			p.from.put("link", "x")
+			must(t, os.Symlink("outside/file", filepath.Join(p.to.folder, "link")))
+			entries := p.plan()
+			must(t, os.Symlink("outside", filepath.Join(p.to.folder, "late")))
+			p.finish(entries, mirror.Hooks{}, "early/file=name.collision", "late/file=path.invalid", "link=changed")
+		}
+		outside.expect(map[string]string{"file": "precious"})
+	}
+}
+
+func TestLinkModes(t *testing.T) {
+	for mode, want := range map[tree.LinkMode][]string{
+		"":               {"d/f=new", "d/loop=skipped", "file=skipped", "folder=skipped", "out=skipped"},
+		tree.LinksKeep:   {"d/f=new", "d/loop=new", "file=new", "folder=new", "out=new"},
+		tree.LinksFollow: {"d/f=new", "d/loop=skipped", "file=new", "folder/f=new", "folder/loop=skipped", "out=skipped"},
+	} {
+		p := newPair(t, "file", "file")
+		p.spec.Links = mode
+		p.from.put("d/f", "x")
+		p.from.beside("secret").put("f", "secret")
+		for name, target := range map[string]string{"d/loop": "../d", "file": "d/f", "folder": filepath.Join(p.from.folder, "d"), "out": "../secret/f"} {
+			must(t, os.Symlink(target, filepath.Join(p.from.folder, name)))
+		}
+		p.run(want...)
+		p.finish(p.plan(), noReads, slices.DeleteFunc(want, func(s string) bool { return strings.HasSuffix(s, "new") })...)
+		if target, _ := os.Readlink(filepath.Join(p.to.folder, "out")); (target == "../secret/f") != (mode == tree.LinksKeep) {
+			t.Errorf("mode %q: the link is %q", mode, target)
+		}
+	}
+}
+
+func TestTimesAndPermissions(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.spec.Perms = true
+	p.from.put("a", "x")
+	for i, mode := range []os.FileMode{0o555 | os.ModeSetuid, 0o666} {
+		must(t, os.Chmod(filepath.Join(p.from.folder, "a"), mode))
+		p.run([]string{"a=new"}[i:]...)
+		info, err := os.Stat(filepath.Join(p.to.folder, "a"))
+		if must(t, err); info.Mode() != mode.Perm() || !info.ModTime().Equal(p.from.clock) {
+			t.Errorf("mode %v, time %v", info.Mode(), info.ModTime())
+		}
+	}
+	p.finish(p.plan(), noReads)
+}
+
+func TestDeclaredChecksums(t *testing.T) {
+	p := newPair(t, "s3", "s3")
+	sum := content.Checksum{Algorithm: "sha256", Digits: fmt.Sprintf("%x", sha256.Sum256([]byte("good")))}
+	p.spec.Checksums = map[string]content.Checksum{"bad": sum, "good": sum}
+	p.from.put("bad", "evil")
+	p.from.put("good", "good")
+	p.run("bad="+string(errcode.Mismatch), "good=new")
+	p.to.expect(map[string]string{"good": "good"})
+}
+
+func TestAdoptsByMD5AndServerCopies(t *testing.T) {
+	for _, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}} {
+		p := newPair(t, ends[0], ends[1])
+		p.from.put("differs", "one")
+		p.to.put("differs", "two")
+		p.from.put("equal", "one")
+		p.to.put("equal", "one")
+		p.run("differs=changed", "equal=adopted")
+		p.to.expect(p.from.files())
+	}
+	p := newPair(t, "s3", "s3")
+	p.from.put("a", "x")
+	p.finish(p.plan(), noReads, "a=new")
+}
+
+func TestOneRequestForEachFile(t *testing.T) {
+	for _, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}} {
+		p := newPair(t, ends[0], ends[1])
+		p.from.put("first", "x")
+		p.run("first=new")
+		p.from.put("a", "x")
+		p.from.put("b", "x")
+		entries := p.plan()
+		var requests atomic.Int32
+		p.fake.SetFaults(func(s3test.Call) s3test.Fault { requests.Add(1); return s3test.Fault{} })
+		if p.finish(entries, mirror.Hooks{}, "a=new", "b=new"); requests.Load() != 2 {
+			t.Errorf("%v: %d requests for 2 files", ends, requests.Load())
+		}
+	}
+}
+
+func TestLargeFile(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.from.put("large", "")
+	must(t, os.Truncate(filepath.Join(p.from.folder, "large"), tree.LargeFile+1))
+	must(t, os.Chtimes(filepath.Join(p.from.folder, "large"), p.from.clock, p.from.clock))
+	entries, calls := p.plan(), 0
+	p.finish(entries, mirror.Hooks{Large: func(int, tree.Entry) { calls++ }}, "large=pending")
+	p.to.put("large", "")
+	must(t, os.Truncate(filepath.Join(p.to.folder, "large"), tree.LargeFile+1))
+	if must(t, p.Finish(t.Context(), &entries[0])); calls != 1 || entries[0].Action != tree.NoAction {
+		t.Fatalf("%d calls, %+v", calls, entries[0])
+	}
+	p.finish(p.plan(), noReads)
+}
+
+// A web server lists four files and responds to all but the first with a status or a login page.
+func TestErrorsOfFilesAndOfTheRun(t *testing.T) {
+	for status, want := range map[int]errcode.Code{200: errcode.WebPage, 403: errcode.Status, 404: errcode.Status, 500: errcode.StatusRetry, 401: "", 429: "", 503: ""} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			t.Parallel()
+			p := newPair(t, "file", "file")
+			var requests atomic.Int32
+			p.spec.Template.Source = "http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				const entry = `{"name":%q,"type":"file","mtime":"Mon, 02 Jan 2006 15:04:05 GMT","size":2}`
+				switch {
+				case r.URL.Path == "/":
+					fmt.Fprintf(w, "["+entry+","+entry+"]", "a.bin", "b.bin")
+				case r.URL.Path == "/a.bin" || want == "":
+					requests.Add(1)
+					w.Header().Set("Content-Type", "text/html")
+					w.WriteHeader(status)
+					fmt.Fprint(w, "<html>Sign in</html>")
+				default:
+					fmt.Fprint(w, "ok")
+				}
+			})) + "/"
+			entries := p.plan()
+			if want != "" {
+				p.finish(entries, mirror.Hooks{}, "a.bin="+string(want), "b.bin=new")
+				return
+			}
+			err := p.Apply(t.Context(), entries, mirror.Hooks{})
+			if err == nil || !mirror.StopsRun(backend.AsError(err)) || entries[0].Action != tree.Copy || entries[1].Action != tree.Copy {
+				t.Errorf("%v, %+v", err, entries)
+			}
+			if status != 503 && requests.Load() != 1 {
+				t.Errorf("%d requests after a refusal", requests.Load())
+			}
+		})
+	}
+}
+
+func TestGuardStopsAllChanges(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.from.put("old", "x")
+	p.run("old=new")
+	p.from.remove("old")
+	p.from.put("new", "x")
+	entries, refusal := p.plan(), errors.New("no lease")
+	hooks := mirror.Hooks{Guard: func(context.Context) error { return refusal }}
+	if a, d := p.Apply(t.Context(), entries, hooks), p.Delete(t.Context(), entries, hooks); !errors.Is(a, refusal) || !errors.Is(d, refusal) {
+		t.Errorf("%v, %v", a, d)
+	}
+	p.to.expect(map[string]string{"old": "x"})
+}
+
+// Requests fail before or after they have taken effect, and the page is interrupted and resumed.
+func TestSeededFaults(t *testing.T) {
+	for seed, ends := range [][2]string{{"s3", "file"}, {"file", "s3"}, {"s3", "s3"}, {"s3", "sftp"}, {"s3", "ftp"}, {"s3", "webdav"}} {
+		t.Run(fmt.Sprint(ends), func(t *testing.T) {
+			t.Parallel()
+			p := newPair(t, ends[0], ends[1])
+			var want []string
+			for i := range 20 {
+				p.from.put(fmt.Sprintf("f%02d", i), strings.Repeat(fmt.Sprint(i), 1000))
+				want = append(want, fmt.Sprintf("f%02d=new", i))
+			}
+			entries, random, seen := p.plan(), rand.New(rand.NewPCG(uint64(seed), 1)), map[string]bool{}
+			var mu sync.Mutex
+			p.fake.SetFaults(func(c s3test.Call) s3test.Fault {
+				mu.Lock()
+				defer mu.Unlock()
+				if seen[c.Op+c.Name] {
+					return s3test.Fault{}
+				}
+				seen[c.Op+c.Name] = true
+				return []s3test.Fault{{}, {Drop: true}, {Drop: true, Apply: true}, {Status: 500, Code: "InternalError", Apply: true}}[random.IntN(4)]
+			})
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			done := 0
+			err := p.Apply(ctx, slices.Clone(entries), mirror.Hooks{Concurrency: 3, Done: func(int, tree.Entry) {
+				if done++; done == 4 {
+					cancel()
+				}
+			}})
+			if !errors.Is(err, context.Canceled) {
+				t.Fatal(err)
+			}
+			p.finish(entries, mirror.Hooks{Resumed: true}, want...)
+			p.to.expect(p.from.files())
+			p.finish(p.plan(), noReads)
+		})
+	}
+}
