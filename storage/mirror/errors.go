@@ -31,7 +31,7 @@ func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || concerns
 func concernsAll(e *errcode.Error) bool {
 	switch e.Code {
 	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.TLSVerify, errcode.Egress, errcode.DNS,
-		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret:
+		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound:
 		return true
 	case errcode.StoreDenied: // the credentials are refused, not only the access to one file
 		return errors.Is(e, syscall.EROFS) || !errors.Is(e, storage.ErrNotPermitted) && !errors.Is(e, fs.ErrPermission)

@@ -1,10 +1,12 @@
 package mirror_test
 
 import (
+	"fmt"
 	"io/fs"
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -86,6 +88,23 @@ func (w *world) serve(handler http.Handler) (addr string) {
 	return server.Listener.Addr().String()
 }
 
+// indexPages serves a folder with index pages that have neither sizes nor times.
+func indexPages(top string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		entries, err := os.ReadDir(filepath.Join(top, r.URL.Path))
+		if err != nil {
+			http.ServeFile(w, r, filepath.Join(top, r.URL.Path))
+			return
+		}
+		fmt.Fprintf(w, "<html><head><title>Index of %s</title></head><body><ul>", r.URL.Path)
+		for _, e := range entries {
+			slash := map[bool]string{true: "/"}[e.IsDir()]
+			fmt.Fprintf(w, `<li><a href="%s">%s</a></li>`, url.PathEscape(e.Name())+slash, e.Name()+slash)
+		}
+		fmt.Fprint(w, "</ul></body></html>")
+	}
+}
+
 // place starts a server whose folder name does not exist yet.
 func (w *world) place(scheme, name string) *place {
 	top := w.TempDir()
@@ -96,7 +115,7 @@ func (w *world) place(scheme, name string) *place {
 	case "s3":
 		p.URL, p.folder = "s3://bucket/", ""
 	case "http":
-		p.URL = "http://" + w.serve(http.FileServer(http.Dir(top))) + "/"
+		p.URL = "http://" + w.serve(indexPages(top)) + "/"
 	case "webdav":
 		p.URL = "webdav://" + w.serve(&webdav.Handler{FileSystem: webdav.Dir(top), LockSystem: webdav.NewMemLS()}) + "/"
 	case "ftp":

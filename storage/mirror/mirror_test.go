@@ -332,3 +332,37 @@ func TestSeededFaults(t *testing.T) {
 		})
 	}
 }
+
+func TestStateOfTheNodeIsLeftAlone(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.spec.Delete = tree.DeleteAll
+	for _, name := range []string{"key", "keys", "state/records"} {
+		p.from.put(name, "source")
+	}
+	p.to.put("state/records", "node")
+	p.to.put("state/more", "node")
+	p.backends.Hidden = func(folder string) func(string) bool {
+		return func(path string) bool { return folder+path == p.from.URL+"key" || folder+path == p.to.URL+"state/" }
+	}
+	entries := p.plan()
+	if len(p.gaps) != 1 || p.gaps[0].Err.Code != errcode.PathDenied {
+		t.Fatalf("gaps: %v", p.gaps)
+	}
+	p.gaps = nil
+	p.finish(entries, mirror.Hooks{}, "keys=new")
+	p.to.expect(map[string]string{"keys": "source", "state/records": "node", "state/more": "node"})
+}
+
+func TestCanceledRunLeavesNoTemporaryFile(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.from.put("a", "x")
+	entries := p.plan()
+	p.to.put(".a."+p.Token()+".godwit-part", "half")
+	must(t, p.Discard(t.Context(), entries))
+	p.to.expect(map[string]string{})
+
+	p.to.put(".a."+p.Token()+".godwit-part", "half")
+	p.from.remove("a")
+	p.finish(entries, mirror.Hooks{Resumed: true}, "a=vanished")
+	p.to.expect(map[string]string{})
+}

@@ -153,7 +153,7 @@ func (r *Rules) decide(e *Entry, exact bool) {
 		e.Fail(err)
 		return
 	}
-	coarse := r.Filter.needsVersion(s) || d != nil && (!s.conclusive() || !d.conclusive())
+	coarse := r.Filter.needsVersion(s) || (d != nil || e.Synced != nil) && !s.conclusive() || d != nil && !d.conclusive()
 	switch {
 	case coarse && !exact:
 		e.Action, e.Outcome = Stat, Changed

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -21,6 +22,8 @@ func (v *visit) change(command, argument string) bool {
 		v.receive(name, os.O_APPEND)
 	case "MKD":
 		v.reply(os.Mkdir(name, 0o700), "257 made")
+	case "RMD":
+		v.reply(syscall.Rmdir(name), "250 removed")
 	case "DELE":
 		v.reply(removeFile(name), "250 removed")
 	case "RNFR":
