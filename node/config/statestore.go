@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"godwit/storage"
+	"godwit/storage/pages"
 	"godwit/storage/recordlog"
 	"godwit/storage/s3"
 	"godwit/transfer/locator"
@@ -50,6 +51,15 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 		return s3.OpenRecords(cfg)
 	}
 	return recordlog.Open(s.Dir)
+}
+
+// Pages returns where the pages of syncs are kept: in files of their own, or below the prefix of
+// the records in S3.
+func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
+	if s.Dir != "" {
+		return pages.Folder(s.Dir)
+	}
+	return records
 }
 
 // ObjectConfig returns the settings for s3:// sources and destinations: those of the state store,

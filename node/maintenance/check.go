@@ -12,6 +12,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/pages"
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/locator"
@@ -42,7 +43,7 @@ type Finding struct {
 
 // Report is the result of Check.
 type Report struct {
-	// Records are counted by kind: transfers, completion groups, groups, tasks and
+	// Records are counted by kind: transfers, completion groups, groups, tasks, syncs and
 	// nodes.
 	Records  map[string]int `json:"records"`
 	Findings []Finding      `json:"findings"`
@@ -61,6 +62,8 @@ type Opener interface {
 // CheckConfig says what to check.
 type CheckConfig struct {
 	Records storage.RecordStore
+	// Pages holds the pages of syncs; if nil, they are not checked.
+	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
 	Objects map[string]storage.PendingLister
 	// Spool is where sources of uploads are spooled, and Places are where results go: URLs that
@@ -81,10 +84,11 @@ type checker struct {
 	// buckets are named by records.
 	buckets map[string]bool
 	links   links
+	syncs   []*recordpb.Sync
 }
 
 var kindNames = map[string]string{
-	kindTransfer: "transfers", kindCompletion: "completionGroups", kindGroup: "groups", kindTask: "tasks", kindLease: "nodes",
+	kindTransfer: "transfers", kindCompletion: "completionGroups", kindGroup: "groups", kindTask: "tasks", kindLease: "nodes", kindSync: "syncs",
 }
 
 // Check reads all records and searches for leftovers of transfers. Nodes may run meanwhile.
@@ -107,6 +111,9 @@ func Check(ctx context.Context, cfg CheckConfig) (Report, error) {
 	}
 	if err == nil {
 		err = c.checkLeftovers(ctx)
+	}
+	if err == nil {
+		err = c.checkPages(ctx)
 	}
 	return c.report, err
 }
@@ -138,6 +145,9 @@ func (c *checker) checkRecord(one stored) {
 		return
 	}
 	c.links.note(one.Key, m)
+	if s, ok := m.(*recordpb.Sync); ok {
+		c.syncs = append(c.syncs, s)
+	}
 	if t, ok := m.(*recordpb.Transfer); ok {
 		if object, isS3 := locator.ObjectName(t.GetSpec().GetDestination()); isS3 && t.GetSpec().GetDirection() != string(request.Upload) {
 			bucket, _, _ := strings.Cut(object, "/")

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/record"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
+	"godwit/storage/pages"
 )
 
 // The kinds of records, as the folders of a shard name them. The records of the
@@ -19,6 +20,8 @@ const (
 	kindCompletion = "g"
 	kindGroup      = "q"
 	kindTask       = "k"
+	kindSync       = "s"
+	kindBatch      = "b"
 	kindCluster    = "cluster"
 	kindLease      = "node"
 	kindProbe      = "probe"
@@ -30,7 +33,7 @@ const (
 )
 
 // shardsPrefix is the prefix of records in shards, probePrefix that of probes. Probes, the table
-// of owners and summaries of ended records are not exported: nodes create them again.
+// of owners, summaries of ended records and pages of syncs are not exported: nodes create them again.
 const (
 	shardsPrefix = "shards/"
 	probePrefix  = "probe/"
@@ -49,7 +52,7 @@ func parseKey(key string) keyInfo {
 		return keyInfo{kind: kindCluster}
 	case strings.HasPrefix(key, actors.LeasePrefix):
 		return keyInfo{kind: kindLease, id: strings.TrimPrefix(key, actors.LeasePrefix)}
-	case key == actors.OwnersKey, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix):
+	case key == actors.OwnersKey, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix), strings.HasPrefix(key, pages.Root):
 		return keyInfo{kind: kindProbe}
 	case strings.HasPrefix(key, record.MemberPrefix):
 		return keyInfo{kind: kindMember}
@@ -65,7 +68,7 @@ func parseKey(key string) keyInfo {
 		return keyInfo{kind: kindUnknown}
 	}
 	switch parts[2] {
-	case kindTransfer, kindCompletion, kindGroup, kindTask:
+	case kindTransfer, kindCompletion, kindGroup, kindTask, kindSync, kindBatch:
 		return keyInfo{kind: parts[2], id: parts[3], folder: parts[0] + "/" + parts[1] + "/"}
 	}
 	return keyInfo{kind: kindUnknown}
@@ -139,6 +142,11 @@ func checkBody(info keyInfo, body []byte) (proto.Message, *fault) {
 		m = &recordpb.CompletionGroup{}
 	case kindTask:
 		m = &recordpb.Task{}
+	case kindSync:
+		m = &recordpb.Sync{}
+	case kindBatch:
+		m = &recordpb.Batch{}
+		id = func() string { return info.id }
 	case kindGroup:
 		m = &recordpb.Group{}
 		id = func() string { return m.(*recordpb.Group).GetName() }

@@ -88,7 +88,7 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 // and in these buckets; see [maintenance.Check].
 func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out maintenance.Report, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
-		check := maintenance.CheckConfig{Records: records, Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
+		check := maintenance.CheckConfig{Records: records, Pages: at.Pages(records), Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
 		sealer, err := sealerIfAny(cfg)
 		if err != nil {
 			return err

@@ -86,3 +86,21 @@ func list(ctx context.Context, objects Objects, prefix string) iter.Seq2[storage
 		}
 	}
 }
+
+// Owner is a sync that has pages, or had them.
+type Owner struct{ Name, Prefix string }
+
+// Owners returns the syncs of all stored pages.
+func Owners(ctx context.Context, objects Objects) (owners []Owner, _ error) {
+	for object, err := range list(ctx, objects, Root) {
+		if err != nil {
+			return nil, err
+		}
+		folder, _, isPage := strings.Cut(strings.TrimPrefix(object.Key, Root), "/")
+		name, _, _ := strings.Cut(folder, ".")
+		if owner := (Owner{name, Root + folder + "/"}); isPage && name != "" && (len(owners) == 0 || owners[len(owners)-1] != owner) {
+			owners = append(owners, owner)
+		}
+	}
+	return owners, nil
+}

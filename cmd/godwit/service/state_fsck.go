@@ -26,7 +26,8 @@ func newStateFsck(a *cli.App) *cobra.Command {
 		Long: `Read all records of a state store and say which are damaged or miss another one;
 look below the file roots and in the buckets that records name for partial files and
 multipart uploads that no record names, and for content to be sent that no transfer
-names. Only what was left alone for 24 hours is reported. Nodes may run meanwhile.
+names. Only what was left alone for 24 hours is reported. The index of each sync is
+read, and pages of syncs that no longer exist are reported. Nodes may run meanwhile.
 
 Nothing is changed, unless --repair is said: then what was left behind is deleted,
 never a record, a result, or anything that a record names. Partial files and uploads
