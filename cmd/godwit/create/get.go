@@ -160,7 +160,7 @@ func (g *getCommand) download(ctx context.Context, args []string) error {
 			return g.ToStdout(ctx, s, all[0].transfer)
 		case g.input == "" && len(all) == 1:
 			if err := g.One(ctx, s, all[0].transfer); err != nil {
-				return err
+				return adviseOfFolder(ctx, s, all[0].transfer, err)
 			}
 			g.warnOfIndex(ctx, s, all[0].transfer)
 			return nil

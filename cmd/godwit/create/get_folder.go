@@ -10,12 +10,14 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 	"google.golang.org/protobuf/proto"
 
 	"godwit/client"
 	"godwit/cmd/godwit/address"
+	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/syncs"
@@ -25,6 +27,9 @@ import (
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
+
+// adviceTimeout bounds a listing that only serves to advise the user.
+const adviceTimeout = 3 * time.Second
 
 // folderFlags are the flags of get that apply to a folder too.
 var folderFlags = []string{
@@ -190,12 +195,35 @@ func (g *getCommand) warnOfIndex(ctx context.Context, s *session.Session, t *pb.
 	if err != nil || !isPage || !strings.HasSuffix(done.GetResponse().GetActualUrl(), "/") {
 		return
 	}
-	folder := proto.CloneOf(t.GetSource())
-	folder.Headers, folder.Network = t.GetHeaders(), t.GetNetwork()
-	for _, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder}) {
-		if err == nil {
-			g.warn("this is the index page of a folder; to download the files in the folder, use get -r")
-		}
-		return
+	if listsFiles(ctx, s, t) {
+		g.warn("this is the index page of a folder; to download the files in the folder, use get -r")
 	}
+}
+
+// adviseOfFolder adds advice to the error of a download whose source is a folder. S3 and FTP servers
+// report a folder as a missing file.
+func adviseOfFolder(ctx context.Context, s *session.Session, t *pb.Transfer, err error) error {
+	scheme := locator.SchemeOf(t.GetSource().GetUrl())
+	if (scheme.HasBuckets() || scheme.ReadsUnchecked() && !scheme.SSH) && cli.Describe(err).GetCode() == string(errcode.SourceMissing) && listsFiles(ctx, s, t) {
+		return cli.WithAdvice(err, "The URL names a folder; download its files with get -r.")
+	}
+	return err
+}
+
+// listsFiles reports whether the source of a download is a folder with entries.
+func listsFiles(ctx context.Context, s *session.Session, t *pb.Transfer) bool {
+	place, e := locator.ParseFolder(t.GetSource().GetUrl(), "url")
+	if e != nil {
+		return false
+	}
+	folder := proto.CloneOf(t.GetSource())
+	if folder.Url = place.String(); place.Scheme.HasHost() {
+		folder.Headers, folder.Network = t.GetHeaders(), t.GetNetwork()
+	}
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	for _, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder}) {
+		return err == nil
+	}
+	return false
 }
