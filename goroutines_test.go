@@ -20,8 +20,6 @@ var unsupervised = map[string]string{
 	"storage/probe_records.go cleanup":             "it checks the state store before any transfer runs",
 	"storage/probe_records.go race":                "it checks the state store before any transfer runs",
 	"storage/backend/sftp/stream.go start":         "its callers pass a function of panics.Func",
-	"node/warm/manager.go startIfDue":              "it only passes on the result of panics.Call",
-	"node/warmsets.go keepWarm":                    "it only schedules the runs; without it no warm set would run again",
 	"node/embedded.go host":                        "it is the main goroutine of the node",
 	"node/embedded.go join":                        "it only waits for the end of a connection",
 	"node/member.go join":                          "a node that cannot announce itself must end",

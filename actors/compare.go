@@ -189,3 +189,8 @@ func (cp *comparer) describeSource(ctx context.Context, spec *request.Spec, req 
 	}
 	return Comparison{Source: source, response: resp.Shown}, nil
 }
+
+// result describes the object at the destination of a download.
+func (cp *comparer) result(ctx context.Context, d *request.Spec) (storage.ObjectInfo, error) {
+	return cp.stores.For(ctx).Of(d, d.Destination).Stat(ctx, places.Name(d.Destination))
+}

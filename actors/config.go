@@ -99,9 +99,6 @@ type Config struct {
 	// long that may fail before the node suspends its transfers, 5 s by default. Other nodes may
 	// revoke the lease after one and a half times LeaseTimeout.
 	LeaseRenewal, LeaseTimeout time.Duration
-	// OnRecordChanged is called with the key of a changed record, see [System.ReportRecordChange],
-	// and with "" when the responsible nodes may have changed. It must not block.
-	OnRecordChanged func(key string)
 	// TaskActions are the functions that background tasks need.
 	TaskActions TaskActions
 	// Reached is called with each step between a transfer's end and the delivery of its group's
@@ -179,9 +176,6 @@ func (c Config) withDefaults() (Config, error) {
 	c.setTimes()
 	if c.OnSelfChanged == nil {
 		c.OnSelfChanged = func(ownership.Self) {}
-	}
-	if c.OnRecordChanged == nil {
-		c.OnRecordChanged = func(string) {}
 	}
 	if c.Reached == nil {
 		c.Reached = func(string) {}

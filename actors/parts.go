@@ -34,7 +34,7 @@ func (s *System) admissionConfig() admission.Config {
 func (s *System) registryConfig() *shard.RegistryConfig {
 	return &shard.RegistryConfig{
 		Self: ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation}, Alone: s.cfg.Peers == nil,
-		Records: s.records, Ended: s.cfg.Ended, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
+		Records: s.records, Ended: s.cfg.Ended, SkipWarmSets: cfg.OnDemand, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
 		Hint: func(ctx context.Context, to Member) error {
 			return callPeer(ctx, s.cfg.Peers, to, kindOwners, &clusterpb.OwnersCall{}, &clusterpb.OwnersResult{})
 		},
@@ -94,7 +94,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Self: self, Alone: alone, Cluster: s, Records: s.records, Retention: cfg.retention(), Batches: s.batches(),
 			Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random, Reached: cfg.Reached,
 			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
-			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry,
+			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry, Warm: warmEngine{s},
 			OnDemand: cfg.OnDemand, Stores: cfg.stores(), Pages: cfg.Pages,
 		},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,

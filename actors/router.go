@@ -88,7 +88,6 @@ func (s *System) setRoutes(r *routes) {
 		s.actors.Root.Send(s.registry, &message.LinksChanged{})
 	}
 	s.hub.SetNodes(r.topology.Others(s.cfg.Node))
-	s.cfg.OnRecordChanged("") // others may be responsible now
 }
 
 // owner returns the member that has the shard of a transfer, or an error that wraps

@@ -37,7 +37,7 @@ func resultFrom(w *clusterpb.Result, sealer record.Sealer) *message.Result {
 func (rt *router) serveEntity(ctx context.Context, c *clusterpb.EntityCall) (*clusterpb.EntityResult, error) {
 	at := record.Address{Kind: record.Kind(c.GetKind()), ID: c.GetId()}
 	switch at.Kind {
-	case record.KindCompletion, record.KindGroup, record.KindTask, record.KindSync, record.KindBatch:
+	case record.KindCompletion, record.KindGroup, record.KindTask, record.KindSync, record.KindBatch, record.KindWarm:
 	default:
 		return nil, errors.New("this version does not know entities of the kind " + c.GetKind())
 	}

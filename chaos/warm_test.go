@@ -5,6 +5,7 @@ import (
 	"context"
 	"testing"
 
+	"godwit/actors/record"
 	"godwit/chaos/nodes"
 	"godwit/cluster/placement"
 	pb "godwit/protos/godwit/v1"
@@ -45,7 +46,7 @@ func TestWarmSetOutlivesItsNode(t *testing.T) {
 	for i, n := range c.Nodes() {
 		members[i] = placement.Member{Name: n.Name, Weight: 1, State: placement.Alive}
 	}
-	keeper := c.Node(placement.OwnerOfKey(members, "warm/w"))
+	keeper := c.Node(placement.Table(members, record.Shards)[record.ShardOf("w")])
 	keeper.Kill()
 	origin.Set(func(b *webtest.Behavior) { b.Rate = 0 })
 	var shown *pb.WarmSet

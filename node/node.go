@@ -33,7 +33,6 @@ import (
 	"godwit/node/shortage"
 	"godwit/node/statestore"
 	"godwit/node/tlsconfig"
-	"godwit/node/warm"
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/backend/hf"
@@ -73,10 +72,8 @@ type Node struct {
 	taskActions taskActions
 	links       *actors.Links
 	// callers are the commands that share the node; nil for a service.
-	callers *callers.Registry
-	remotes *remotes.Registry
-	// warm keeps warm sets; nil for the node of a person, which is soon gone.
-	warm      *warm.Manager
+	callers   *callers.Registry
+	remotes   *remotes.Registry
 	shortages *shortage.Watcher
 	// traces is nil when none are exported.
 	traces    *otlp.Provider
@@ -289,7 +286,6 @@ func (n *Node) runSystem(ctx context.Context) error {
 		return err
 	}
 	n.engine.System = system
-	endWarm := n.keepWarm(ctx, system)
 	n.readiness.ready()
 	notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),
@@ -305,7 +301,6 @@ func (n *Node) runSystem(ctx context.Context) error {
 	}
 	n.readiness.stopping()
 	notify(daemon.SdNotifyStopping)
-	endWarm()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), haltTimeout)
 	defer cancel()
 	return errors.Join(failure, n.stopSystem(ctx, system))
@@ -334,9 +329,6 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	if n.role.foreground {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
 		cfg.Callers = n.callers
-	}
-	if n.warm != nil {
-		cfg.OnRecordChanged = n.warm.Notify
 	}
 	if n.member, err = n.openMember(cfg.Incarnation); err != nil {
 		return nil, err

@@ -12,7 +12,6 @@ import (
 	"godwit/node/api"
 	"godwit/node/config"
 	"godwit/node/ui"
-	"godwit/node/warm"
 	"godwit/panics"
 )
 
@@ -50,8 +49,7 @@ func (n *Node) openAPI() error {
 	if n.role.foreground {
 		cfg.Engine = n.callers.Engine(n.engine)
 	} else {
-		n.warm = warm.New()
-		cfg.Warm = n.warm
+		cfg.Warm = n.engine
 		if !n.cfg.NoUI {
 			cfg.Page = ui.Handler()
 		}

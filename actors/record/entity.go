@@ -33,6 +33,10 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 	case err != nil:
 		return nil, readError(r.Key, err)
 	}
+	if at.Kind == KindWarm {
+		r.Body, r.Version = rec.Body, rec.Version
+		return r, nil
+	}
 	if r.Body, err = r.open(rec); err != nil {
 		return nil, Quarantined(at.ID, err)
 	}
@@ -41,6 +45,10 @@ func (w *Store) readEntityOnce(ctx context.Context, at Address) (*Entity, *errco
 
 // Encode returns the bytes of the next write.
 func (r *Entity) Encode(body proto.Message, self *recordpb.Owner) ([]byte, *recordpb.Envelope, error) {
+	if _, bare := body.(*recordpb.WarmSet); bare {
+		raw, err := proto.Marshal(body)
+		return raw, r.Envelope, err
+	}
 	epoch := r.Envelope.Epoch
 	if owner := r.Envelope.GetOwner(); owner.GetNode() != self.GetNode() || owner.GetIncarnation() != self.GetIncarnation() {
 		epoch++

@@ -30,6 +30,9 @@ const (
 	KindTask       Kind = "k"
 	KindSync       Kind = "s"
 	KindBatch      Kind = "b"
+	// KindWarm belongs to the shard of its name, but is stored outside the shard's folder and
+	// without an envelope.
+	KindWarm Kind = "warm"
 )
 
 // Address identifies a record by kind and id.
@@ -39,7 +42,12 @@ type Address struct {
 }
 
 // Key returns the key of the record.
-func (a Address) Key() string { return FolderOf(a.ID) + a.String() }
+func (a Address) Key() string {
+	if a.Kind == KindWarm {
+		return a.String()
+	}
+	return FolderOf(a.ID) + a.String()
+}
 
 func (a Address) String() string { return string(a.Kind) + "/" + a.ID }
 

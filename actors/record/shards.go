@@ -127,7 +127,7 @@ func SplitKeys(keys []string) (transfers []string, entities []Address) {
 		switch at := AddressOf(key); at.Kind {
 		case KindTransfer:
 			transfers = append(transfers, at.ID)
-		case KindCompletion, KindGroup, KindTask, KindSync, KindBatch:
+		case KindCompletion, KindGroup, KindTask, KindSync, KindBatch, KindWarm:
 			entities = append(entities, at)
 		}
 	}

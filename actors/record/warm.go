@@ -3,10 +3,12 @@ package record
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/completion"
@@ -19,48 +21,20 @@ import (
 // WarmPrefix is the prefix for the records of warm sets.
 const WarmPrefix = "warm/"
 
-// warmSet is a recorded set.
-type warmSet struct {
-	key     string
-	version storage.Version
-	// message has fields of later versions.
-	message *recordpb.WarmState
-	state   warm.State
-}
-
 // WarmSet reads a warm set. It fails with warm.not_found if there is none.
 func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
-	found, err := w.readWarm(ctx, name)
-	if err == nil && found.version == "" {
-		err = noWarmSet(name)
+	rec, err := w.Records.Get(ctx, WarmPrefix+name)
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return warm.State{}, WarmSetNotFound(name)
+	case err != nil:
+		return warm.State{}, StoreError(err)
 	}
-	return found.state, err
-}
-
-// ChangeWarmSet changes a warm set, which is empty if it does not exist, and returns the new
-// state. Change may be called several times; its errors are returned.
-func (w *Store) ChangeWarmSet(ctx context.Context, name string, change func(*warm.State) error) (warm.State, error) {
-	var err error
-	for range linkConflicts {
-		found, readErr := w.readWarm(ctx, name)
-		if readErr != nil {
-			return warm.State{}, readErr
-		}
-		if err := change(&found.state); err != nil {
-			return found.state, err
-		}
-		body, encodeErr := w.encodeWarm(&found)
-		if encodeErr != nil {
-			return warm.State{}, encodeErr
-		}
-		if _, err = w.WriteOnce(ctx, found.key, found.version, body); err == nil {
-			return found.state, nil
-		}
-		if !storage.IsLost(err) {
-			break
-		}
+	var body recordpb.WarmSet
+	if err := proto.Unmarshal(rec.Body, &body); err != nil {
+		return warm.State{}, fmt.Errorf("the record %q is not readable: %w", rec.Key, err)
 	}
-	return warm.State{}, StoreError(err)
+	return OpenWarmSet(&body, name, &recordpb.WarmState{}, w.Sealer)
 }
 
 // WarmSets returns the names of warm sets after the given one, in order.
@@ -78,72 +52,78 @@ func (w *Store) WarmSets(ctx context.Context, after string, limit int) ([]string
 	return keys, nil
 }
 
-// DeleteWarmSet deletes a warm set and returns its last state.
-func (w *Store) DeleteWarmSet(ctx context.Context, name string) (warm.State, error) {
-	var err error
-	for range linkConflicts {
-		found, readErr := w.readWarm(ctx, name)
-		if readErr != nil {
-			return warm.State{}, readErr
+// ListWarmKeys starts to list the keys of all warm sets. The result waits for the listing and
+// returns the keys that belong to a shard. They are incomplete only if ctx has ended.
+func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
+	byShard, done := map[int][]string{}, make(chan struct{})
+	panics.Go(ctx, func() {
+		defer close(done)
+		for after := ""; ; {
+			keys, err := w.List(ctx, WarmPrefix, after)
+			for _, key := range keys {
+				n := ShardOf(IDOfKey(key))
+				byShard[n], after = append(byShard[n], key), key
+			}
+			if err != nil || len(keys) < ListPage {
+				return
+			}
 		}
-		if found.version == "" {
-			return warm.State{}, noWarmSet(name)
-		}
-		if err = w.Records.Delete(ctx, found.key, found.version); err == nil {
-			return found.state, nil
-		}
-		if storage.KindOf(err) != storage.ErrMismatch {
-			break
-		}
+	})
+	return func(shard int) []string {
+		<-done
+		return byShard[shard]
 	}
-	return warm.State{}, StoreError(err)
 }
 
-func noWarmSet(name string) *errcode.Error {
+// WarmSetNotFound returns the error for a name that no warm set has.
+func WarmSetNotFound(name string) *errcode.Error {
 	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set of this name"}
 }
 
-func (w *Store) readWarm(ctx context.Context, name string) (warmSet, error) {
-	found := warmSet{key: WarmPrefix + name, message: &recordpb.WarmState{}}
-	rec, err := w.Records.Get(ctx, found.key)
-	switch {
-	case storage.KindOf(err) == storage.ErrNotFound:
-		return found, nil
-	case err != nil:
-		return found, StoreError(err)
-	}
-	found.version = rec.Version
-	var outer recordpb.WarmSet
-	if err := proto.Unmarshal(rec.Body, &outer); err != nil {
-		return found, fmt.Errorf("the record %q is not readable: %w", found.key, err)
-	}
-	plain, err := w.Sealer.Open(found.key, outer.GetSealed())
+// OpenWarmSet decodes a warm set. Into receives the message, with the fields of later versions.
+func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, sealer Sealer) (warm.State, error) {
+	plain, err := sealer.Open(WarmPrefix+name, body.GetSealed())
 	if err != nil {
-		return found, err
+		return warm.State{}, err
 	}
-	if err := unmarshalTemplate(plain, found.message); err != nil {
-		return found, fmt.Errorf("the record %q is not readable: %w", found.key, err)
+	into.Reset()
+	if err := unmarshalTemplate(plain, into); err != nil {
+		return warm.State{}, fmt.Errorf("the record %q is not readable: %w", WarmPrefix+name, err)
 	}
-	found.state = decodeWarm(found.message)
-	found.state.Spec.Name = name
-	return found, nil
+	state := decodeWarm(into)
+	state.Spec.Name = name
+	return state, nil
 }
 
-func (w *Store) encodeWarm(s *warmSet) ([]byte, error) {
-	encodeWarm(s.message, &s.state)
-	plain, err := marshalTemplate(s.message, s.message.GetDownload(), s.message.GetTask().GetTemplate())
+// SealWarmSet encodes a warm set. It updates m, whose unknown fields are kept.
+func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb.WarmSet, error) {
+	encodeWarm(m, s)
+	plain, err := marshalTemplate(m, m.GetDownload(), m.GetTask().GetTemplate())
 	if err != nil {
-		return nil, fmt.Errorf("encode record %s: %w", s.key, err)
+		return nil, fmt.Errorf("encode warm set %s: %w", s.Spec.Name, err)
 	}
-	outer := &recordpb.WarmSet{WriteId: newWriteID()}
-	if outer.Sealed, err = w.Sealer.Seal(s.key, plain); err != nil {
-		return nil, fmt.Errorf("seal record %s: %w", s.key, err)
+	sealed, err := sealer.Seal(WarmPrefix+s.Spec.Name, plain)
+	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed}, err
+}
+
+// SealWarmSetChange encodes new settings, and the secret for a webhook that has none.
+func SealWarmSetChange(spec warm.Spec, secret string, sealer Sealer) (*recordpb.WarmSetChange, error) {
+	settings, err := SealWarmSet(&warm.State{Spec: spec}, &recordpb.WarmState{}, sealer)
+	if err != nil {
+		return nil, err
 	}
-	body, err := proto.Marshal(outer)
-	if err == nil && len(body) > storage.MaxRecordSize {
-		return nil, &errcode.Error{Code: errcode.TooLarge, Op: "write warm set", Message: "its URLs are longer than a record can hold; use fewer items"}
+	sealed, err := sealer.Seal(WarmPrefix+spec.Name, []byte(secret))
+	return &recordpb.WarmSetChange{Settings: settings, SealedSecret: sealed}, err
+}
+
+// OpenWarmSetChange is the inverse of SealWarmSetChange.
+func OpenWarmSetChange(c *recordpb.WarmSetChange, name string, sealer Sealer) (spec warm.Spec, secret string, err error) {
+	state, err := OpenWarmSet(c.GetSettings(), name, &recordpb.WarmState{}, sealer)
+	if err != nil {
+		return spec, "", err
 	}
-	return body, err
+	plain, err := sealer.Open(WarmPrefix+name, c.GetSealedSecret())
+	return state.Spec, string(plain), err
 }
 
 func encodeWarm(m *recordpb.WarmState, s *warm.State) {
@@ -157,7 +137,7 @@ func encodeWarm(m *recordpb.WarmState, s *warm.State) {
 	m.MaxItems, m.MaxBytes, m.Keep = int32(s.Spec.MaxItems), s.Spec.MaxBytes, int32(s.Spec.Keep)
 	m.Run, m.Running, m.Fetching, m.LeftOut, m.Error = s.Run, s.Running, s.Fetching, int32(s.Omitted), EncodeError(s.Err)
 	m.Created, m.Started, m.Ended = Timestamp(s.Created), Timestamp(s.Started), Timestamp(s.Ended)
-	m.ListWarnings = s.ListWarnings
+	m.ListWarnings, m.Obsolete = s.ListWarnings, slices.Clone(s.Obsolete)
 	m.Succeeded, m.Next = Timestamp(s.Succeeded), Timestamp(s.Next)
 	m.Items = make([]*recordpb.WarmItem, len(s.Items))
 	for i := range s.Items {
@@ -182,6 +162,7 @@ func decodeWarm(m *recordpb.WarmState) warm.State {
 		Run: m.GetRun(), Running: m.GetRunning(), Fetching: m.GetFetching(), Omitted: int(m.GetLeftOut()), Err: DecodeError(m.GetError()),
 		Created: FromTimestamp(m.GetCreated()), Started: FromTimestamp(m.GetStarted()), Ended: FromTimestamp(m.GetEnded()),
 		Succeeded: FromTimestamp(m.GetSucceeded()), Next: FromTimestamp(m.GetNext()), ListWarnings: m.GetListWarnings(),
+		Obsolete: slices.Clone(m.GetObsolete()),
 	}
 	if s.Spec.Group.Task = nil; m.GetTask() != nil {
 		s.Spec.Group.Task = decodeTaskSpec(m.GetTask())

@@ -10,11 +10,11 @@ import (
 
 // limits are the constants behind the rows of docs/limits.md: folder and name.
 var limits = map[string]string{
-	"warm sets":                     "node/warm.maxSets",
+	"warm sets":                     "actors.maxWarmSets",
 	"URLs of a set (`--max-items`)": "transfer/warm.defaultItems",
 	"`--max-items` at most":         "transfer/warm.MaxItems",
 	"`--keep` at most":              "transfer/warm.MaxKeep",
-	"`--every` at least":            "transfer/warm.MinInterval",
+	"`--every` at least":            "transfer/schedule.minInterval",
 	"list, bytes":                   "transfer/warm.MaxList",
 	"URL":                           "transfer/locator.maxURL",
 	"id, characters":                "transfer/request.maxID",

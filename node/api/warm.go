@@ -15,13 +15,13 @@ import (
 // WarmSets is what the API needs of those who keep warm sets. Its errors are those of an
 // [Engine]; a name that no set has is warm.not_found.
 type WarmSets interface {
-	// Create is idempotent by name. Secret is for a webhook that has none; used tells that.
-	Create(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
-	Get(ctx context.Context, name string) (warm.State, error)
-	List(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)
-	// Start begins a run.
-	Start(ctx context.Context, name string) (warm.State, error)
-	Delete(ctx context.Context, name string) error
+	// CreateWarmSet is idempotent by name. Secret is for a webhook that has none; used tells that.
+	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
+	WarmSet(ctx context.Context, name string) (warm.State, error)
+	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)
+	// RunWarmSet begins a run.
+	RunWarmSet(ctx context.Context, name string) (warm.State, error)
+	DeleteWarmSet(ctx context.Context, name string) error
 }
 
 // warmService implements WarmService.
@@ -53,7 +53,7 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.
 		return nil, e
 	}
 	secret := translate.NewSecret()
-	made, used, err := s.sets.Create(ctx, spec, req.Msg.GetReplace(), secret)
+	made, used, err := s.sets.CreateWarmSet(ctx, spec, req.Msg.GetReplace(), secret)
 	if errors.As(err, &e) {
 		err = translate.WarmField(e)
 	}
@@ -68,11 +68,11 @@ func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.
 }
 
 func (s warmService) GetWarmSet(ctx context.Context, req *connect.Request[pb.GetWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	return warmSets.call(ctx, req.Msg.GetName(), s.sets.Get)
+	return warmSets.call(ctx, req.Msg.GetName(), s.sets.WarmSet)
 }
 
 func (s warmService) ListWarmSets(ctx context.Context, req *connect.Request[pb.ListWarmSetsRequest]) (*connect.Response[pb.ListWarmSetsResponse], error) {
-	page, next, err := warmSetsOnly.page(ctx, s.pages, req.Msg, s.sets.List, func(warm.State) bool { return true })
+	page, next, err := warmSetsOnly.page(ctx, s.pages, req.Msg, s.sets.WarmSets, func(warm.State) bool { return true })
 	if err != nil {
 		return nil, err
 	}
@@ -80,9 +80,9 @@ func (s warmService) ListWarmSets(ctx context.Context, req *connect.Request[pb.L
 }
 
 func (s warmService) RunWarmSet(ctx context.Context, req *connect.Request[pb.RunWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {
-	return warmSetsOnly.call(ctx, req.Msg.GetName(), s.sets.Start)
+	return warmSetsOnly.call(ctx, req.Msg.GetName(), s.sets.RunWarmSet)
 }
 
 func (s warmService) DeleteWarmSet(ctx context.Context, req *connect.Request[pb.DeleteWarmSetRequest]) (*connect.Response[pb.DeleteWarmSetResponse], error) {
-	return connect.NewResponse(&pb.DeleteWarmSetResponse{}), warmSets.remove(ctx, req.Msg.GetName(), s.sets.Delete)
+	return connect.NewResponse(&pb.DeleteWarmSetResponse{}), warmSets.remove(ctx, req.Msg.GetName(), s.sets.DeleteWarmSet)
 }

@@ -73,7 +73,7 @@ func TestCopyComesBack(t *testing.T) {
 
 func compareRestored(t *testing.T, key string, old, restored []byte) {
 	t.Helper()
-	if kind := parseKey(key).kind; kind == kindCluster || kind == kindMember || kind == kindUnknown {
+	if kind := parseKey(key).kind; kind == kindCluster || kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindUnknown {
 		if !bytes.Equal(old, restored) {
 			t.Errorf("%s differs", key)
 		}

@@ -21,8 +21,8 @@ var ErrNoStore = errors.New("there is no state of a cluster")
 // record is read as a whole, at some time during the export. Damaged records are omitted, and
 // named in the summary.
 //
-// Records are read before those that they refer to: completion groups, then transfers, then
-// groups, then tasks. So a group that has fired is exported with its task.
+// Records are read before those that they refer to: warm sets, then completion groups, then
+// transfers, then groups, then tasks. So a group that has fired is exported with its task.
 func Export(ctx context.Context, records storage.RecordStore, version string, w io.Writer) (Summary, error) {
 	rec, cluster, err := readCluster(ctx, records)
 	if err != nil {
@@ -36,7 +36,7 @@ func Export(ctx context.Context, records storage.RecordStore, version string, w 
 	if err := c.record(rec.Key, rec.Body); err != nil {
 		return Summary{}, err
 	}
-	for _, pass := range [][]string{{kindCompletion}, {kindSync, kindBatch}, {kindTransfer}, {kindGroup}, {kindTask, kindMember, kindRemote, kindUnknown}} {
+	for _, pass := range [][]string{{kindWarm, kindLink}, {kindCompletion}, {kindSync, kindBatch}, {kindTransfer}, {kindGroup}, {kindTask, kindMember, kindRemote, kindUnknown}} {
 		wanted := func(key string) bool { return slices.Contains(pass, parseKey(key).kind) }
 		err := eachRecord(ctx, records, "", wanted, func(one stored) error {
 			if one.readErr != nil || isDamaged(one.Record) {

@@ -87,6 +87,8 @@ func randomStore(t testing.TB, r *rand.Rand) *testStore {
 	w := newTestStore(t)
 	w.lease("n1", r.IntN(2) == 0)
 	w.raw(probePrefix+"x", []byte("probe"))
+	w.raw(record.WarmPrefix+"models", marshal(t, &recordpb.WarmSet{Sealed: []byte("set")}))
+	w.raw(record.LinkPrefix+"mobile", []byte("usage"))
 	for n := range r.IntN(60) {
 		id := fmt.Sprintf("id-%d-%d", n, r.Int32())
 		unknown := protowire.AppendString(protowire.AppendTag(nil, 900, protowire.BytesType), id)

@@ -2,6 +2,7 @@ package warm
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/transfer/content"
@@ -9,6 +10,14 @@ import (
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
+	"godwit/transfer/schedule"
+)
+
+const (
+	// retryDelay is the longest time until a failed run of a set with a schedule is repeated.
+	retryDelay = 10 * time.Minute
+	// joinWindow is how long after the start of a run a request for a run joins it.
+	joinWindow = time.Minute
 )
 
 // Outcome is the result of the last run for an item.
@@ -39,7 +48,8 @@ type Item struct {
 	ListEntry
 	Outcome Outcome
 	Err     *errcode.Error
-	// Transfer is the id of the last run's download, "" for none.
+	// Transfer is the id of the last run's download, "" for none. It is set before the download is
+	// created.
 	Transfer string
 	// Versions are the kept versions, newest last.
 	Versions []Version
@@ -95,7 +105,7 @@ type State struct {
 	Spec Spec
 	// Run is the id of the current or last run, and of its completion group.
 	Run string
-	// Running: the run has not ended. Fetching: its downloads were created.
+	// Running: the run has not ended. Fetching: all its downloads were created.
 	Running, Fetching bool
 	// Started and Ended are the times of the last run, Succeeded is the start of the last run
 	// without a failure. Next is the start of the next run, zero if it is not known.
@@ -107,26 +117,81 @@ type State struct {
 	ListWarnings []string
 	// Err is why the last run has failed as a whole, mostly because its list could not be read.
 	Err *errcode.Error
+	// Obsolete are the destinations of versions that are no longer kept and not yet removed.
+	Obsolete []string
 }
 
-// Due reports whether a run is in progress or must start now.
-func (s *State) Due(now time.Time) bool {
-	return s.Running || !s.Next.IsZero() && !s.Next.After(now)
-}
-
-// Begin starts a run. Each run of a set has its own id.
-func (s *State) Begin(now time.Time) {
-	now = now.UTC().Truncate(time.Second)
-	if !now.After(s.Started) {
-		now = s.Started.Add(time.Second)
+// Configure gives a new or idle set its settings. The next run is due at once.
+func (s *State) Configure(spec Spec, now time.Time) {
+	if s.Created.IsZero() {
+		s.Created = now.UTC()
 	}
-	s.Running, s.Fetching, s.Started = true, false, now
-	s.Run = GroupID(s.Spec.Name) + "-" + now.Format(stampLayout)
+	if s.Spec.Download.Destination != spec.Download.Destination {
+		s.Items, s.Obsolete = nil, nil // the new destination has none of the versions
+	}
+	s.Spec, s.Next = spec, now.UTC()
 }
 
-// Fail ends a run that cannot continue. The items stay as they are.
+// WebhookSecret returns the secret that the set has for a webhook, or else fallback.
+func (s *State) WebhookSecret(url, fallback string) string {
+	if t := s.Spec.Group.Task; t != nil && t.URL == url {
+		return t.Secret
+	}
+	return fallback
+}
+
+// MayBegin reports whether a user's request starts a run. Otherwise it joins the current one.
+func (s *State) MayBegin(now time.Time) bool {
+	return !s.Running || s.Fetching && now.Sub(s.Started) >= joinWindow
+}
+
+// Begin starts a run, even if downloads of the previous one have not ended. Each run of a set has
+// its own id. The time zone of now is the default for cron expressions, here and below.
+func (s *State) Begin(now time.Time) {
+	started := now.UTC().Truncate(time.Second)
+	if !started.After(s.Started) {
+		started = s.Started.Add(time.Second)
+	}
+	s.Running, s.Fetching, s.Started = true, false, started
+	s.Run = GroupID(s.Spec.Name) + "-" + started.Format(stampLayout)
+	s.plan(now)
+}
+
+func (s *State) plan(now time.Time) {
+	s.Next = schedule.Next(s.Spec.Every, s.Spec.Cron, s.Started, now).UTC()
+}
+
+// Recover prepares a recorded state for a new owner. Missing are the downloads that were named but
+// never created.
+func (s *State) Recover(missing []string, now time.Time) {
+	for _, id := range missing {
+		if item := s.Awaiting(id); item != nil {
+			item.Transfer = ""
+		}
+	}
+	if s.Running { // earlier releases planned the next run only at the end
+		s.plan(s.Started.In(now.Location()))
+	}
+}
+
+// Fail ends a run that cannot continue. The items stay as they are. A set with a schedule tries
+// again soon.
 func (s *State) Fail(e *errcode.Error, now time.Time) {
 	s.Running, s.Fetching, s.Ended, s.Err = false, false, now.UTC(), e
+	s.plan(now)
+	if soon := s.Ended.Add(retryDelay); s.Next.After(soon) {
+		s.Next = soon
+	}
+}
+
+// Abandon ends a run whose downloads were canceled. The cause may be nil.
+func (s *State) Abandon(cause *errcode.Error, now time.Time) {
+	for i := range s.Items {
+		if item := &s.Items[i]; item.Outcome == "" {
+			item.Outcome, item.Transfer = Failed, ""
+		}
+	}
+	s.Fail(cause, now)
 }
 
 // End ends a run.
@@ -137,27 +202,66 @@ func (s *State) End(now time.Time) {
 	}
 }
 
-// SetList replaces the items by those of a list. Items that are still in it keep their versions.
-func (s *State) SetList(list []ListEntry) {
-	known := map[string][]Version{}
+func (i *Item) pending() bool { return i.Outcome == "" && i.Transfer != "" }
+
+// Pending returns the ids of the downloads that have not ended.
+func (s *State) Pending() (transfers []string) {
 	for i := range s.Items {
-		if item := &s.Items[i]; len(item.Versions) > 0 { // of two with one name, the second has none
-			known[itemKey(&item.ListEntry)] = item.Versions
+		if item := &s.Items[i]; item.pending() {
+			transfers = append(transfers, item.Transfer)
 		}
+	}
+	return transfers
+}
+
+// Awaiting returns the item that waits for a download, or nil.
+func (s *State) Awaiting(transfer string) *Item {
+	for i := range s.Items {
+		if item := &s.Items[i]; item.pending() && item.Transfer == transfer {
+			return item
+		}
+	}
+	return nil
+}
+
+// Refuse notes that a download could not be created.
+func (s *State) Refuse(transfer string, e *errcode.Error) {
+	if item := s.Awaiting(transfer); item != nil {
+		item.Transfer = ""
+		item.fail(e)
+	}
+}
+
+// InRun reports whether the current run has created a download for an item.
+func (s *State) InRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+"-") }
+
+// SetList replaces the items by those of a list. Items that are still in it keep their versions,
+// and their download if that is unfinished or belongs to this run. Identify returns what a URL
+// names apart from its signature. The result are the unfinished downloads that must be canceled.
+func (s *State) SetList(list []ListEntry, identify func(url string) string) (unwanted []string) {
+	known, before := map[string]*Item{}, s.Pending()
+	for i := range slices.Backward(s.Items) { // of two with one name, the first counts
+		known[itemKey(&s.Items[i].ListEntry)] = &s.Items[i]
 	}
 	s.Omitted = max(0, len(list)-s.Spec.MaxItems)
 	s.Items = make([]Item, 0, len(list)-s.Omitted)
-	names := map[string]bool{}
+	names, kept, targets := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, one := range list[:len(list)-s.Omitted] {
 		one.Name = locator.SafePath(one.Name, one.URL)
-		item := Item{ListEntry: one, Versions: known[itemKey(&one)]}
-		if names[one.Name] {
-			item.Versions = nil
+		item := Item{ListEntry: one}
+		if old := known[itemKey(&one)]; names[one.Name] {
 			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this one its own"})
+		} else if old != nil {
+			item.Versions = old.Versions
+			if (old.pending() || s.InRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
+				item.Outcome, item.Err, item.Transfer = old.Outcome, old.Err, old.Transfer
+			}
 		}
-		names[one.Name] = true
+		names[one.Name], kept[item.Transfer], targets[s.destination(&item)] = true, true, true
 		s.Items = append(s.Items, item)
 	}
+	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool { return targets[destination] })
+	return slices.DeleteFunc(before, func(id string) bool { return kept[id] })
 }
 
 // itemKey identifies an item across runs. It ignores the query, which may be a new signature each
@@ -165,13 +269,20 @@ func (s *State) SetList(list []ListEntry) {
 func itemKey(l *ListEntry) string { return locator.ShownLocation(l.URL) + "\x00" + l.Name }
 
 // ApplyMaxBytes skips downloads that would exceed MaxBytes. sizes has the new sizes of items that
-// are to be downloaded, by index; unknown sizes count as 0.
-func (s *State) ApplyMaxBytes(sizes map[int]int64) {
+// are to be downloaded, by index; unknown sizes count as 0. admitted has the sizes of downloads
+// that this run has started already.
+func (s *State) ApplyMaxBytes(sizes, admitted map[int]int64) {
 	if s.Spec.MaxBytes == 0 {
 		return
 	}
 	var sum int64
+	for _, size := range admitted {
+		sum += max(0, size)
+	}
 	for i := range s.Items {
+		if _, counted := admitted[i]; counted {
+			continue
+		}
 		item := &s.Items[i]
 		size, fetched := sizes[i]
 		if latest := item.Latest(); !fetched && latest != nil {
@@ -185,14 +296,24 @@ func (s *State) ApplyMaxBytes(sizes map[int]int64) {
 	}
 }
 
-// AddVersion adds a new version and returns the destinations of versions that are no longer kept.
-func (s *State) AddVersion(i *Item, v Version) (dropped []string) {
+// AddVersion adds a new version. Versions that are no longer kept become obsolete.
+func (s *State) AddVersion(i *Item, v Version) {
 	i.Outcome, i.Err = New, nil
 	i.Versions = slices.DeleteFunc(slices.Clone(i.Versions), func(old Version) bool { return old.Destination == v.Destination })
 	i.Versions = append(i.Versions, v)
 	for len(i.Versions) > s.Spec.Keep {
-		dropped = append(dropped, i.Versions[0].Destination)
+		s.Obsolete = append(s.Obsolete, i.Versions[0].Destination)
 		i.Versions = i.Versions[1:]
 	}
-	return dropped
+	s.Obsolete = s.Obsolete[max(0, len(s.Obsolete)-maxVersions):]
+}
+
+// Removed forgets obsolete versions, and reports whether there were any of them.
+func (s *State) Removed(destinations []string) bool {
+	before, sorted := len(s.Obsolete), slices.Sorted(slices.Values(destinations))
+	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool {
+		_, found := slices.BinarySearch(sorted, destination)
+		return found
+	})
+	return len(s.Obsolete) < before
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,7 +68,7 @@ func TestTake(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxItems = 5 })
 	s.SetList([]ListEntry{
 		{URL: "http://h/a?sig=1"}, {URL: "http://h/b", Name: "sub/../x.iso"}, {URL: "http://h/c", Name: "/etc/"}, {URL: "http://m/a"}, {URL: "http://m/A"}, {URL: "http://h/e"},
-	})
+	}, withoutQuery)
 	var names []string
 	for _, item := range s.Items {
 		names = append(names, item.Name+string(item.Outcome))
@@ -77,13 +78,13 @@ func TestTake(t *testing.T) {
 	}
 	// A new signature does not change an item, another path does.
 	s.Items[0].Versions = []Version{{Destination: "file:///srv/w/a"}}
-	s.SetList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}})
+	s.SetList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}}, withoutQuery)
 	if s.Items[0].Latest() == nil || s.Items[1].Latest() != nil || s.Omitted != 0 {
 		t.Errorf("%+v", s.Items)
 	}
 	// A second item of the same name takes no versions from the first.
 	for range 2 {
-		s.SetList([]ListEntry{{URL: "http://h/a?id=1"}, {URL: "http://h/a?id=2"}})
+		s.SetList([]ListEntry{{URL: "http://h/a?id=1"}, {URL: "http://h/a?id=2"}}, withoutQuery)
 	}
 	if s.Items[0].Latest() == nil || s.Items[1].Outcome != Failed {
 		t.Errorf("%+v", s.Items)
@@ -94,7 +95,7 @@ func TestRequest(t *testing.T) {
 	secret := []remote.Header{{Name: "Authorization", Value: "sesame"}, {Name: "Accept", Value: "k"}}
 	s := startedState(t, func(s *Spec) { s.Download.Headers = secret })
 	sum := fmt.Sprintf("%064d", 0)
-	s.SetList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}})
+	s.SetList([]ListEntry{{URL: "https://lists.example/a", Checksum: "sha256:" + sum, Size: 7}, {URL: "https://cdn.example/b"}, {URL: "file:///etc/passwd", Name: "p"}, {URL: "http://h/c", Checksum: "crc:1"}}, withoutQuery)
 	home, e := s.Request(&s.Items[0])
 	if e != nil || home.Destination != "file:///srv/w/a" || len(home.Headers) != 2 || home.SHA256 != sum || home.Size != 7 || home.CompletionGroup != s.Run || home.Labels[Label] != "w" {
 		t.Errorf("%+v, %v", home, e)
@@ -118,7 +119,7 @@ func TestRequestsOfAllSchemes(t *testing.T) {
 		s.Download.Source, s.List = "", []byte("sent with the set")
 		s.Download.Headers = []remote.Header{remote.LoginHeader("ann:sesame"), {Name: "Accept", Value: "k"}}
 	})
-	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []remote.Header{own}}})
+	s.SetList([]ListEntry{{URL: "s3://bucket/a%20b"}, {URL: "file:///srv/c"}, {URL: "sftp://h/d", Headers: []remote.Header{own}}}, withoutQuery)
 	for i, want := range []struct {
 		destination string
 		headers     []remote.Header
@@ -131,30 +132,64 @@ func TestRequestsOfAllSchemes(t *testing.T) {
 
 func TestVersions(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.Keep = 2 })
-	s.SetList([]ListEntry{{URL: "http://h/a", Name: "sub/a"}})
-	var dropped []string
+	s.SetList([]ListEntry{{URL: "http://h/a", Name: "sub/a"}}, withoutQuery)
 	for range 3 {
 		request, e := s.Request(&s.Items[0])
 		if e != nil {
 			t.Fatal(e)
 		}
-		dropped = append(dropped, s.AddVersion(&s.Items[0], Version{Destination: request.Destination})...)
+		s.AddVersion(&s.Items[0], Version{Destination: request.Destination})
 		s.End(noon)
 		s.Begin(noon) // in the same second
 	}
-	if want := []string{"file:///srv/w/sub/20260102-120000-a"}; !reflect.DeepEqual(dropped, want) || s.Items[0].Latest().Destination != "file:///srv/w/sub/20260102-120002-a" {
-		t.Errorf("dropped %q, kept %+v", dropped, s.Items[0].Versions)
+	if want := []string{"file:///srv/w/sub/20260102-120000-a"}; !reflect.DeepEqual(s.Obsolete, want) || s.Items[0].Latest().Destination != "file:///srv/w/sub/20260102-120002-a" {
+		t.Errorf("dropped %q, kept %+v", s.Obsolete, s.Items[0].Versions)
 	}
 }
 
 func TestBound(t *testing.T) {
 	s := startedState(t, func(s *Spec) { s.MaxBytes = 10 })
-	s.SetList([]ListEntry{{URL: "http://h/a"}, {URL: "http://h/b"}, {URL: "http://h/c"}, {URL: "http://h/d"}})
+	s.SetList([]ListEntry{{URL: "http://h/a"}, {URL: "http://h/b"}, {URL: "http://h/c"}, {URL: "http://h/d"}}, withoutQuery)
 	s.Items[0].Outcome, s.Items[0].Versions = Unchanged, []Version{{Size: 6}}
-	s.ApplyMaxBytes(map[int]int64{1: 5, 2: content.UnknownSize, 3: 4})
+	s.ApplyMaxBytes(map[int]int64{1: 5, 2: content.UnknownSize, 3: 4}, nil)
 	for i, want := range []Outcome{Unchanged, Skipped, "", ""} {
 		if got := s.Items[i].Outcome; got != want {
 			t.Errorf("item %d is %q, not %q", i, got, want)
 		}
+	}
+}
+
+func withoutQuery(url string) string { return strings.Split(url, "?")[0] }
+
+func TestAdmittedDownloadsCountFirst(t *testing.T) {
+	s := startedState(t, func(s *Spec) { s.MaxBytes = 10 })
+	s.SetList([]ListEntry{{URL: "http://h/late"}, {URL: "http://h/early"}}, withoutQuery)
+	s.ApplyMaxBytes(map[int]int64{0: 5}, map[int]int64{1: 6})
+	if s.Items[0].Outcome != Skipped || s.Items[1].Outcome != "" {
+		t.Errorf("%+v", s.Items)
+	}
+}
+
+func TestNextRunTakesOverDownloads(t *testing.T) {
+	s := startedState(t, func(s *Spec) { s.Every = time.Minute })
+	s.SetList([]ListEntry{{URL: "http://h/same?sig=1"}, {URL: "http://h/changed"}, {URL: "http://h/gone"}, {URL: "http://h/uncreated"}}, withoutQuery)
+	for i := range s.Items {
+		s.Items[i].Transfer = s.Items[i].Name
+	}
+	s.Recover([]string{"uncreated"}, noon)
+	s.Begin(s.Next)
+	unwanted := s.SetList([]ListEntry{{URL: "http://h/same?sig=2"}, {URL: "http://h/changed", Checksum: "md5:0"}, {URL: "http://h/uncreated"}}, withoutQuery)
+	if !slices.Equal(unwanted, []string{"changed", "gone"}) || !slices.Equal(s.Pending(), []string{"same"}) || !s.Next.Equal(noon.Add(2*time.Minute)) {
+		t.Errorf("unwanted %q, pending %q, next run at %v", unwanted, s.Pending(), s.Next)
+	}
+}
+
+// An old version that could not be removed must not take a new one of the same name with it.
+func TestReusedNameIsNotObsolete(t *testing.T) {
+	s := startedState(t, func(*Spec) {})
+	s.Obsolete = []string{"file:///srv/w/a", "file:///srv/w/20260101-000000-a"}
+	s.SetList([]ListEntry{{URL: "http://h/a"}}, withoutQuery)
+	if !slices.Equal(s.Obsolete, []string{"file:///srv/w/20260101-000000-a"}) {
+		t.Errorf("%q", s.Obsolete)
 	}
 }

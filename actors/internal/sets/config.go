@@ -27,6 +27,8 @@ type Config struct {
 	Records *record.Store
 	// Retention is how long ended groups and tasks are kept.
 	Retention record.Retention
+	// Warm does the work of warm sets.
+	Warm WarmEngine
 	// Delivery makes the attempts of tasks.
 	Delivery *Deliverer
 	Meter    Meter
@@ -84,6 +86,8 @@ func New(cfg *Config, start Start) actor.Actor {
 		e.logic = &groupLogic{entity: e}
 	case record.KindBatch:
 		e.logic = &batchLogic{entity: e}
+	case record.KindWarm:
+		e.logic = &warmLogic{entity: e}
 	default:
 		e.logic = &taskLogic{entity: e}
 	}

@@ -23,7 +23,9 @@ type RegistryConfig struct {
 	Ended *index.Ended
 	// Summarize: summaries of ended records are kept in the store, and read in place of the records.
 	Summarize bool
-	Nodes     *ownership.Nodes
+	// SkipWarmSets: the node runs for one command, and leaves warm sets to a service.
+	SkipWarmSets bool
+	Nodes        *ownership.Nodes
 	// Owners receives the owners of all shards.
 	Owners *ownership.Directory
 	// Hint tells a member that the table of owners has changed.

@@ -40,13 +40,21 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 		shards = append(slices.DeleteFunc(shards, func(n int) bool { return !r.urgent[n] }), later...)
 	}
 	current.Go(ctx, func(c context.Context) any {
+		warmSetsOf := func(int) []string { return nil }
+		if !r.cfg.SkipWarmSets {
+			warmSetsOf = r.cfg.Records.ListWarmKeys(c)
+		}
 		contentsOf := summaries.Read(c, shards)
 		each(c, shards, func(found map[int][]storage.Listed) {
 			msg := &keysListed{scope: current, number: number, keys: map[int]index.Contents{}}
 			for n, listed := range found {
-				msg.keys[n] = contentsOf(n, listed)
+				contents := contentsOf(n, listed)
+				contents.Keys = append(contents.Keys, warmSetsOf(n)...)
+				msg.keys[n] = contents
 			}
-			root.Send(self, msg)
+			if c.Err() == nil {
+				root.Send(self, msg)
+			}
 		})
 		return nil
 	})

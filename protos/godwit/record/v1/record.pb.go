@@ -4512,25 +4512,27 @@ type WarmState struct {
 	// The list itself, if nobody reads it elsewhere.
 	List []byte `protobuf:"bytes,3,opt,name=list,proto3" json:"list,omitempty"`
 	// What the completion groups of its runs are like.
-	Group         *CompletionGroup       `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"`
-	Task          *TaskSpec              `protobuf:"bytes,5,opt,name=task,proto3" json:"task,omitempty"`
-	EveryMs       int64                  `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
-	Cron          string                 `protobuf:"bytes,7,opt,name=cron,proto3" json:"cron,omitempty"`
-	MaxItems      int32                  `protobuf:"varint,8,opt,name=max_items,json=maxItems,proto3" json:"max_items,omitempty"`
-	MaxBytes      int64                  `protobuf:"varint,9,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	Keep          int32                  `protobuf:"varint,10,opt,name=keep,proto3" json:"keep,omitempty"`
-	Run           string                 `protobuf:"bytes,11,opt,name=run,proto3" json:"run,omitempty"`
-	Running       bool                   `protobuf:"varint,12,opt,name=running,proto3" json:"running,omitempty"`
-	Fetching      bool                   `protobuf:"varint,13,opt,name=fetching,proto3" json:"fetching,omitempty"`
-	Created       *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created,proto3" json:"created,omitempty"`
-	Started       *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=started,proto3" json:"started,omitempty"`
-	Ended         *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=ended,proto3" json:"ended,omitempty"`
-	Succeeded     *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
-	Next          *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=next,proto3" json:"next,omitempty"`
-	Items         []*WarmItem            `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
-	LeftOut       int32                  `protobuf:"varint,20,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
-	Error         *Error                 `protobuf:"bytes,21,opt,name=error,proto3" json:"error,omitempty"`
-	ListWarnings  []string               `protobuf:"bytes,22,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
+	Group        *CompletionGroup       `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"`
+	Task         *TaskSpec              `protobuf:"bytes,5,opt,name=task,proto3" json:"task,omitempty"`
+	EveryMs      int64                  `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	Cron         string                 `protobuf:"bytes,7,opt,name=cron,proto3" json:"cron,omitempty"`
+	MaxItems     int32                  `protobuf:"varint,8,opt,name=max_items,json=maxItems,proto3" json:"max_items,omitempty"`
+	MaxBytes     int64                  `protobuf:"varint,9,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	Keep         int32                  `protobuf:"varint,10,opt,name=keep,proto3" json:"keep,omitempty"`
+	Run          string                 `protobuf:"bytes,11,opt,name=run,proto3" json:"run,omitempty"`
+	Running      bool                   `protobuf:"varint,12,opt,name=running,proto3" json:"running,omitempty"`
+	Fetching     bool                   `protobuf:"varint,13,opt,name=fetching,proto3" json:"fetching,omitempty"`
+	Created      *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created,proto3" json:"created,omitempty"`
+	Started      *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=started,proto3" json:"started,omitempty"`
+	Ended        *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=ended,proto3" json:"ended,omitempty"`
+	Succeeded    *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
+	Next         *timestamppb.Timestamp `protobuf:"bytes,18,opt,name=next,proto3" json:"next,omitempty"`
+	Items        []*WarmItem            `protobuf:"bytes,19,rep,name=items,proto3" json:"items,omitempty"`
+	LeftOut      int32                  `protobuf:"varint,20,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	Error        *Error                 `protobuf:"bytes,21,opt,name=error,proto3" json:"error,omitempty"`
+	ListWarnings []string               `protobuf:"bytes,22,rep,name=list_warnings,json=listWarnings,proto3" json:"list_warnings,omitempty"`
+	// Destinations of versions that are no longer kept and not yet removed.
+	Obsolete      []string `protobuf:"bytes,23,rep,name=obsolete,proto3" json:"obsolete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4719,6 +4721,67 @@ func (x *WarmState) GetListWarnings() []string {
 	return nil
 }
 
+func (x *WarmState) GetObsolete() []string {
+	if x != nil {
+		return x.Obsolete
+	}
+	return nil
+}
+
+// WarmSetChange asks the owner of a warm set to apply new settings. It is not stored.
+type WarmSetChange struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Settings *WarmSet               `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Signs the deliveries of a webhook if neither the settings nor the set have a secret for it.
+	SealedSecret  []byte `protobuf:"bytes,2,opt,name=sealed_secret,json=sealedSecret,proto3" json:"sealed_secret,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WarmSetChange) Reset() {
+	*x = WarmSetChange{}
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WarmSetChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WarmSetChange) ProtoMessage() {}
+
+func (x *WarmSetChange) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WarmSetChange.ProtoReflect.Descriptor instead.
+func (*WarmSetChange) Descriptor() ([]byte, []int) {
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *WarmSetChange) GetSettings() *WarmSet {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *WarmSetChange) GetSealedSecret() []byte {
+	if x != nil {
+		return x.SealedSecret
+	}
+	return nil
+}
+
 type WarmItem struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Url      string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
@@ -4735,7 +4798,7 @@ type WarmItem struct {
 
 func (x *WarmItem) Reset() {
 	*x = WarmItem{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4747,7 +4810,7 @@ func (x *WarmItem) String() string {
 func (*WarmItem) ProtoMessage() {}
 
 func (x *WarmItem) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[38]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4760,7 +4823,7 @@ func (x *WarmItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmItem.ProtoReflect.Descriptor instead.
 func (*WarmItem) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WarmItem) GetUrl() string {
@@ -4836,7 +4899,7 @@ type WarmVersion struct {
 
 func (x *WarmVersion) Reset() {
 	*x = WarmVersion{}
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4848,7 +4911,7 @@ func (x *WarmVersion) String() string {
 func (*WarmVersion) ProtoMessage() {}
 
 func (x *WarmVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_record_v1_record_proto_msgTypes[39]
+	mi := &file_godwit_record_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4861,7 +4924,7 @@ func (x *WarmVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WarmVersion.ProtoReflect.Descriptor instead.
 func (*WarmVersion) Descriptor() ([]byte, []int) {
-	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_godwit_record_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WarmVersion) GetDestination() string {
@@ -5441,7 +5504,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\"<\n" +
 	"\aWarmSet\x12\x19\n" +
 	"\bwrite_id\x18\x01 \x01(\fR\awriteId\x12\x16\n" +
-	"\x06sealed\x18\x02 \x01(\fR\x06sealed\"\xed\x06\n" +
+	"\x06sealed\x18\x02 \x01(\fR\x06sealed\"\x89\a\n" +
 	"\tWarmState\x122\n" +
 	"\bdownload\x18\x01 \x01(\v2\x16.godwit.record.v1.SpecR\bdownload\x12A\n" +
 	"\x0fdownload_secret\x18\x02 \x01(\v2\x18.godwit.record.v1.SecretR\x0edownloadSecret\x12\x12\n" +
@@ -5465,7 +5528,11 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x05items\x18\x13 \x03(\v2\x1a.godwit.record.v1.WarmItemR\x05items\x12\x19\n" +
 	"\bleft_out\x18\x14 \x01(\x05R\aleftOut\x12-\n" +
 	"\x05error\x18\x15 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12#\n" +
-	"\rlist_warnings\x18\x16 \x03(\tR\flistWarnings\"\xec\x01\n" +
+	"\rlist_warnings\x18\x16 \x03(\tR\flistWarnings\x12\x1a\n" +
+	"\bobsolete\x18\x17 \x03(\tR\bobsolete\"k\n" +
+	"\rWarmSetChange\x125\n" +
+	"\bsettings\x18\x01 \x01(\v2\x19.godwit.record.v1.WarmSetR\bsettings\x12#\n" +
+	"\rsealed_secret\x18\x02 \x01(\fR\fsealedSecret\"\xec\x01\n" +
 	"\bWarmItem\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -5503,7 +5570,7 @@ func file_godwit_record_v1_record_proto_rawDescGZIP() []byte {
 	return file_godwit_record_v1_record_proto_rawDescData
 }
 
-var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_godwit_record_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: godwit.record.v1.Envelope
 	(*Owner)(nil),                 // 1: godwit.record.v1.Owner
@@ -5543,52 +5610,53 @@ var file_godwit_record_v1_record_proto_goTypes = []any{
 	(*LinkOpening)(nil),           // 35: godwit.record.v1.LinkOpening
 	(*WarmSet)(nil),               // 36: godwit.record.v1.WarmSet
 	(*WarmState)(nil),             // 37: godwit.record.v1.WarmState
-	(*WarmItem)(nil),              // 38: godwit.record.v1.WarmItem
-	(*WarmVersion)(nil),           // 39: godwit.record.v1.WarmVersion
-	nil,                           // 40: godwit.record.v1.Spec.LabelsEntry
-	nil,                           // 41: godwit.record.v1.CompletionGroup.LabelsEntry
-	nil,                           // 42: godwit.record.v1.Group.LabelsEntry
-	nil,                           // 43: godwit.record.v1.Group.PlacesEntry
-	(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
+	(*WarmSetChange)(nil),         // 38: godwit.record.v1.WarmSetChange
+	(*WarmItem)(nil),              // 39: godwit.record.v1.WarmItem
+	(*WarmVersion)(nil),           // 40: godwit.record.v1.WarmVersion
+	nil,                           // 41: godwit.record.v1.Spec.LabelsEntry
+	nil,                           // 42: godwit.record.v1.CompletionGroup.LabelsEntry
+	nil,                           // 43: godwit.record.v1.Group.LabelsEntry
+	nil,                           // 44: godwit.record.v1.Group.PlacesEntry
+	(*timestamppb.Timestamp)(nil), // 45: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 46: google.protobuf.Duration
 }
 var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	1,   // 0: godwit.record.v1.Envelope.owner:type_name -> godwit.record.v1.Owner
-	44,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
-	45,  // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
-	45,  // 3: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
+	45,  // 1: godwit.record.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	46,  // 2: godwit.record.v1.Lease.timeout:type_name -> google.protobuf.Duration
+	46,  // 3: godwit.record.v1.Lease.expiry:type_name -> google.protobuf.Duration
 	1,   // 4: godwit.record.v1.Owners.nodes:type_name -> godwit.record.v1.Owner
 	23,  // 5: godwit.record.v1.Transfer.generation:type_name -> godwit.record.v1.Generation
-	44,  // 6: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
+	45,  // 6: godwit.record.v1.Transfer.not_before:type_name -> google.protobuf.Timestamp
 	26,  // 7: godwit.record.v1.Transfer.response:type_name -> godwit.record.v1.Response
 	27,  // 8: godwit.record.v1.Transfer.error:type_name -> godwit.record.v1.Error
 	24,  // 9: godwit.record.v1.Transfer.garbage:type_name -> godwit.record.v1.Upload
-	44,  // 10: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
-	44,  // 11: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
-	44,  // 12: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
+	45,  // 10: godwit.record.v1.Transfer.created:type_name -> google.protobuf.Timestamp
+	45,  // 11: godwit.record.v1.Transfer.updated:type_name -> google.protobuf.Timestamp
+	45,  // 12: godwit.record.v1.Transfer.finished:type_name -> google.protobuf.Timestamp
 	10,  // 13: godwit.record.v1.Transfer.spec:type_name -> godwit.record.v1.Spec
 	9,   // 14: godwit.record.v1.Transfer.history:type_name -> godwit.record.v1.Attempt
-	44,  // 15: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
-	44,  // 16: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
+	45,  // 15: godwit.record.v1.Transfer.acknowledged:type_name -> google.protobuf.Timestamp
+	45,  // 16: godwit.record.v1.Transfer.attention_deadline:type_name -> google.protobuf.Timestamp
 	8,   // 17: godwit.record.v1.Transfer.fallbacks:type_name -> godwit.record.v1.Fallback
-	44,  // 18: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
-	44,  // 19: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
-	44,  // 20: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
+	45,  // 18: godwit.record.v1.Transfer.queued:type_name -> google.protobuf.Timestamp
+	45,  // 19: godwit.record.v1.Transfer.started:type_name -> google.protobuf.Timestamp
+	45,  // 20: godwit.record.v1.Transfer.wait_until:type_name -> google.protobuf.Timestamp
 	7,   // 21: godwit.record.v1.Transfer.span:type_name -> godwit.record.v1.Span
 	6,   // 22: godwit.record.v1.Transfer.suspicion:type_name -> godwit.record.v1.Suspicion
-	44,  // 23: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
-	44,  // 24: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
+	45,  // 23: godwit.record.v1.Span.start:type_name -> google.protobuf.Timestamp
+	45,  // 24: godwit.record.v1.Attempt.time:type_name -> google.protobuf.Timestamp
 	27,  // 25: godwit.record.v1.Attempt.error:type_name -> godwit.record.v1.Error
-	40,  // 26: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
+	41,  // 26: godwit.record.v1.Spec.labels:type_name -> godwit.record.v1.Spec.LabelsEntry
 	14,  // 27: godwit.record.v1.Spec.body_pin:type_name -> godwit.record.v1.Pin
 	15,  // 28: godwit.record.v1.Spec.notifications:type_name -> godwit.record.v1.Notification
-	44,  // 29: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
+	45,  // 29: godwit.record.v1.Spec.start_time:type_name -> google.protobuf.Timestamp
 	11,  // 30: godwit.record.v1.Spec.source_account:type_name -> godwit.record.v1.Account
 	11,  // 31: godwit.record.v1.Spec.destination_account:type_name -> godwit.record.v1.Account
 	11,  // 32: godwit.record.v1.Remote.account:type_name -> godwit.record.v1.Account
-	44,  // 33: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
-	44,  // 34: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
-	44,  // 35: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
+	45,  // 33: godwit.record.v1.Remote.created:type_name -> google.protobuf.Timestamp
+	45,  // 34: godwit.record.v1.Remote.updated:type_name -> google.protobuf.Timestamp
+	45,  // 35: godwit.record.v1.Pin.modified:type_name -> google.protobuf.Timestamp
 	22,  // 36: godwit.record.v1.Secret.headers:type_name -> godwit.record.v1.Header
 	18,  // 37: godwit.record.v1.Secret.outgoing:type_name -> godwit.record.v1.Outgoing
 	20,  // 38: godwit.record.v1.Secret.session:type_name -> godwit.record.v1.Session
@@ -5602,66 +5670,67 @@ var file_godwit_record_v1_record_proto_depIdxs = []int32{
 	22,  // 46: godwit.record.v1.FormPart.headers:type_name -> godwit.record.v1.Header
 	14,  // 47: godwit.record.v1.FormPart.pin:type_name -> godwit.record.v1.Pin
 	21,  // 48: godwit.record.v1.Session.parts:type_name -> godwit.record.v1.SessionPart
-	44,  // 49: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
-	44,  // 50: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
+	45,  // 49: godwit.record.v1.Session.expires:type_name -> google.protobuf.Timestamp
+	45,  // 50: godwit.record.v1.Generation.date:type_name -> google.protobuf.Timestamp
 	24,  // 51: godwit.record.v1.Generation.upload:type_name -> godwit.record.v1.Upload
 	25,  // 52: godwit.record.v1.Generation.parts:type_name -> godwit.record.v1.Part
 	25,  // 53: godwit.record.v1.Generation.begun:type_name -> godwit.record.v1.Part
 	27,  // 54: godwit.record.v1.Generation.warning:type_name -> godwit.record.v1.Error
 	14,  // 55: godwit.record.v1.Generation.spool_pin:type_name -> godwit.record.v1.Pin
 	22,  // 56: godwit.record.v1.Response.headers:type_name -> godwit.record.v1.Header
-	44,  // 57: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
-	44,  // 58: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
-	41,  // 59: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
+	45,  // 57: godwit.record.v1.CompletionGroup.deadline:type_name -> google.protobuf.Timestamp
+	45,  // 58: godwit.record.v1.CompletionGroup.auto_enable:type_name -> google.protobuf.Timestamp
+	42,  // 59: godwit.record.v1.CompletionGroup.labels:type_name -> godwit.record.v1.CompletionGroup.LabelsEntry
 	15,  // 60: godwit.record.v1.CompletionGroup.notifications:type_name -> godwit.record.v1.Notification
-	44,  // 61: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
-	44,  // 62: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
-	44,  // 63: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
+	45,  // 61: godwit.record.v1.CompletionGroup.created:type_name -> google.protobuf.Timestamp
+	45,  // 62: godwit.record.v1.CompletionGroup.enabled:type_name -> google.protobuf.Timestamp
+	45,  // 63: godwit.record.v1.CompletionGroup.finished:type_name -> google.protobuf.Timestamp
 	27,  // 64: godwit.record.v1.CompletionGroup.error:type_name -> godwit.record.v1.Error
 	10,  // 65: godwit.record.v1.TaskSpec.template:type_name -> godwit.record.v1.Spec
 	16,  // 66: godwit.record.v1.TaskSpec.template_secret:type_name -> godwit.record.v1.Secret
-	44,  // 67: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
+	45,  // 67: godwit.record.v1.TaskSpec.expires:type_name -> google.protobuf.Timestamp
 	22,  // 68: godwit.record.v1.TaskSpec.headers:type_name -> godwit.record.v1.Header
 	31,  // 69: godwit.record.v1.Task.history:type_name -> godwit.record.v1.TaskAttempt
-	44,  // 70: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
-	44,  // 71: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
-	44,  // 72: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
+	45,  // 70: godwit.record.v1.Task.not_before:type_name -> google.protobuf.Timestamp
+	45,  // 71: godwit.record.v1.Task.created:type_name -> google.protobuf.Timestamp
+	45,  // 72: godwit.record.v1.Task.finished:type_name -> google.protobuf.Timestamp
 	27,  // 73: godwit.record.v1.Task.error:type_name -> godwit.record.v1.Error
-	44,  // 74: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
-	44,  // 75: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
-	44,  // 76: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
-	44,  // 77: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
+	45,  // 74: godwit.record.v1.Task.updated:type_name -> google.protobuf.Timestamp
+	45,  // 75: godwit.record.v1.Task.expires:type_name -> google.protobuf.Timestamp
+	45,  // 76: godwit.record.v1.TaskAttempt.start:type_name -> google.protobuf.Timestamp
+	45,  // 77: godwit.record.v1.TaskAttempt.end:type_name -> google.protobuf.Timestamp
 	27,  // 78: godwit.record.v1.TaskAttempt.error:type_name -> godwit.record.v1.Error
-	42,  // 79: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
-	43,  // 80: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
-	44,  // 81: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
-	44,  // 82: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
+	43,  // 79: godwit.record.v1.Group.labels:type_name -> godwit.record.v1.Group.LabelsEntry
+	44,  // 80: godwit.record.v1.Group.places:type_name -> godwit.record.v1.Group.PlacesEntry
+	45,  // 81: godwit.record.v1.Group.created:type_name -> google.protobuf.Timestamp
+	45,  // 82: godwit.record.v1.Group.updated:type_name -> google.protobuf.Timestamp
 	34,  // 83: godwit.record.v1.Link.usage:type_name -> godwit.record.v1.LinkUsage
 	35,  // 84: godwit.record.v1.Link.openings:type_name -> godwit.record.v1.LinkOpening
-	44,  // 85: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
-	44,  // 86: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
-	44,  // 87: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
+	45,  // 85: godwit.record.v1.LinkUsage.start:type_name -> google.protobuf.Timestamp
+	45,  // 86: godwit.record.v1.LinkOpening.time:type_name -> google.protobuf.Timestamp
+	45,  // 87: godwit.record.v1.LinkOpening.until:type_name -> google.protobuf.Timestamp
 	10,  // 88: godwit.record.v1.WarmState.download:type_name -> godwit.record.v1.Spec
 	16,  // 89: godwit.record.v1.WarmState.download_secret:type_name -> godwit.record.v1.Secret
 	28,  // 90: godwit.record.v1.WarmState.group:type_name -> godwit.record.v1.CompletionGroup
 	29,  // 91: godwit.record.v1.WarmState.task:type_name -> godwit.record.v1.TaskSpec
-	44,  // 92: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
-	44,  // 93: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
-	44,  // 94: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
-	44,  // 95: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
-	44,  // 96: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
-	38,  // 97: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
+	45,  // 92: godwit.record.v1.WarmState.created:type_name -> google.protobuf.Timestamp
+	45,  // 93: godwit.record.v1.WarmState.started:type_name -> google.protobuf.Timestamp
+	45,  // 94: godwit.record.v1.WarmState.ended:type_name -> google.protobuf.Timestamp
+	45,  // 95: godwit.record.v1.WarmState.succeeded:type_name -> google.protobuf.Timestamp
+	45,  // 96: godwit.record.v1.WarmState.next:type_name -> google.protobuf.Timestamp
+	39,  // 97: godwit.record.v1.WarmState.items:type_name -> godwit.record.v1.WarmItem
 	27,  // 98: godwit.record.v1.WarmState.error:type_name -> godwit.record.v1.Error
-	27,  // 99: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
-	39,  // 100: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
-	44,  // 101: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
-	44,  // 102: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
-	27,  // 103: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
-	104, // [104:104] is the sub-list for method output_type
-	104, // [104:104] is the sub-list for method input_type
-	104, // [104:104] is the sub-list for extension type_name
-	104, // [104:104] is the sub-list for extension extendee
-	0,   // [0:104] is the sub-list for field type_name
+	36,  // 99: godwit.record.v1.WarmSetChange.settings:type_name -> godwit.record.v1.WarmSet
+	27,  // 100: godwit.record.v1.WarmItem.error:type_name -> godwit.record.v1.Error
+	40,  // 101: godwit.record.v1.WarmItem.versions:type_name -> godwit.record.v1.WarmVersion
+	45,  // 102: godwit.record.v1.WarmVersion.time:type_name -> google.protobuf.Timestamp
+	45,  // 103: godwit.record.v1.WarmVersion.date:type_name -> google.protobuf.Timestamp
+	27,  // 104: godwit.record.v1.WarmVersion.warning:type_name -> godwit.record.v1.Error
+	105, // [105:105] is the sub-list for method output_type
+	105, // [105:105] is the sub-list for method input_type
+	105, // [105:105] is the sub-list for extension type_name
+	105, // [105:105] is the sub-list for extension extendee
+	0,   // [0:105] is the sub-list for field type_name
 }
 
 func init() { file_godwit_record_v1_record_proto_init() }
@@ -5673,14 +5742,14 @@ func file_godwit_record_v1_record_proto_init() {
 	file_godwit_record_v1_record_proto_msgTypes[10].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[23].OneofWrappers = []any{}
 	file_godwit_record_v1_record_proto_msgTypes[31].OneofWrappers = []any{}
-	file_godwit_record_v1_record_proto_msgTypes[39].OneofWrappers = []any{}
+	file_godwit_record_v1_record_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_record_v1_record_proto_rawDesc), len(file_godwit_record_v1_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,280 @@
+package sets
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"google.golang.org/protobuf/proto"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/warm"
+)
+
+// failureRoom is how many bytes of a record are reserved for recording that a run has failed.
+const failureRoom = 1024
+
+// warmLogic runs one warm set: see package warm. This file has its record and its requests,
+// warm_run.go its runs, and warm_work.go the work of its goroutines.
+//
+// The record names a download before the download is created and until it has ended, and an old
+// version until it is removed. So the next owner finds everything that a crash leaves behind.
+type warmLogic struct {
+	*entity
+	state warm.State
+	// body is the state at the last commit; nil if the set does not exist.
+	body *recordpb.WarmSet
+	// message keeps the fields of later versions.
+	message *recordpb.WarmState
+	// check is the part of the run that finds downloads; nil when that is over.
+	check *warmCheck
+	// stopping: requests are held until the downloads have been canceled.
+	stopping bool
+	// timer starts the next run, and checkpoint records results.
+	timer, checkpoint *time.Timer
+}
+
+type (
+	// warmStop cancels downloads; with discard, versions that have arrived are removed too.
+	warmStop struct {
+		transfers []string
+		discard   bool
+	}
+	warmStopped struct {
+		ended []*transfer.State
+		err   error
+	}
+	// warmRelease handles the held requests.
+	warmRelease struct{}
+)
+
+func (l *warmLogic) load(_ actor.Context, body []byte) error {
+	stopTimers(l.timer, l.checkpoint)
+	*l = warmLogic{entity: l.entity, message: &recordpb.WarmState{}}
+	if body == nil {
+		return nil
+	}
+	l.body = &recordpb.WarmSet{}
+	if proto.Unmarshal(body, l.body) != nil {
+		return errors.New("its record is not readable")
+	}
+	if err := l.revert(); err != nil {
+		return err
+	}
+	l.Queue(warmRecover{})
+	return nil
+}
+
+// revert returns to the state of the last commit.
+func (l *warmLogic) revert() (err error) {
+	l.state, err = record.OpenWarmSet(l.body, l.At.ID, l.message, l.cfg.Records.Sealer)
+	return err
+}
+
+func (l *warmLogic) encode() (proto.Message, error) { return l.body, nil }
+
+// seal queues a write of the state, unless that would leave less than room bytes in the record.
+func (l *warmLogic) seal(room int) *errcode.Error {
+	body, err := record.SealWarmSet(&l.state, l.message, l.cfg.Records.Sealer)
+	if err != nil {
+		panic(err)
+	}
+	if proto.Size(body)+room > storage.MaxRecordSize {
+		return &errcode.Error{Code: errcode.TooLarge, Op: "write warm set", Message: "its URLs are longer than a record can hold; use fewer items"}
+	}
+	l.body = body
+	l.Queue(save{})
+	return nil
+}
+
+// commit queues a write of the state. If the state does not fit into a record, commit fails the
+// run and returns false.
+func (l *warmLogic) commit() bool {
+	e := l.seal(failureRoom)
+	if e == nil {
+		return true
+	}
+	if err := l.revert(); err != nil {
+		panic(err)
+	}
+	l.stop(true)
+	l.state.Err = e
+	return false
+}
+
+func (l *warmLogic) idle() (bool, time.Time) {
+	if l.body == nil {
+		return true, time.Time{}
+	}
+	return !l.busy() && !l.stopping && l.checkpoint == nil, l.state.Next
+}
+
+// busy reports whether a run or a download has not ended.
+func (l *warmLogic) busy() bool { return l.state.Running || len(l.state.Pending()) > 0 }
+
+func (l *warmLogic) stopped(actor.Context) { stopTimers(l.timer, l.checkpoint) }
+
+func (l *warmLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	switch {
+	case l.stopping:
+		l.Hold(message.Held{Message: r, Sender: to})
+	case r.Op == message.OpCreate, r.Op == message.OpChange:
+		return l.create(r, to)
+	case r.Op == message.OpResume: // a node of an earlier release has written the record
+		l.answer(to, nil)
+		l.Queue(warmReload{})
+	case l.body == nil:
+		return record.WarmSetNotFound(l.At.ID)
+	case r.Op == message.OpRun:
+		if l.state.MayBegin(time.Now()) {
+			l.begin()
+		}
+		l.answer(to, nil)
+	case r.Op != message.OpDelete:
+		return unreadable(r.Op)
+	case l.busy():
+		l.stopFor(r, to)
+	default:
+		l.removeObsolete()
+		l.stopped(ctx)
+		l.body, l.state, l.checkpoint = nil, warm.State{}, nil
+		l.Queue(forgetRecord{})
+		l.answer(to, nil)
+	}
+	return nil
+}
+
+// create creates the set and starts its first run. OpChange also replaces other settings.
+func (l *warmLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Error {
+	var call recordpb.WarmSetChange
+	if e := decode(r, &call); e != nil {
+		return e
+	}
+	spec, secret, err := record.OpenWarmSetChange(&call, l.At.ID, l.cfg.Records.Sealer)
+	switch {
+	case err != nil:
+		return record.AsError(err)
+	case l.body != nil && record.SameWarmSet(&spec, &l.state.Spec):
+	case l.body != nil && r.Op != message.OpChange:
+		return &errcode.Error{
+			Code: errcode.IDConflict, Op: "create warm set", Subject: spec.Name, Field: "name",
+			Message: "there is a warm set of this name with other settings; replace them, or choose another name",
+		}
+	case l.busy():
+		l.stopFor(r, to)
+		return nil
+	default:
+		before := l.state
+		if record.WithoutSecret(spec.Group.Task) {
+			spec.Group.Task.Secret = l.state.WebhookSecret(spec.Group.Task.URL, secret)
+		}
+		l.state.Configure(spec, time.Now())
+		if e := l.seal(failureRoom); e != nil {
+			l.state = before
+			return e
+		}
+		l.Queue(warmAdvance{})
+	}
+	l.answer(to, nil)
+	return nil
+}
+
+// stopFor ends the run and its downloads, and then handles the request again.
+func (l *warmLogic) stopFor(r *message.EntityRequest, to *actor.PID) {
+	l.Hold(message.Held{Message: r, Sender: to})
+	l.stop(false)
+	l.state.Err = nil
+}
+
+func (l *warmLogic) stop(discard bool) {
+	l.endCheck()
+	if !l.stopping {
+		l.stopping = true
+		l.Queue(warmStop{transfers: l.state.Pending(), discard: discard && l.state.Spec.Keep > 1})
+	}
+}
+
+func (l *warmLogic) cancelDownloads(ctx actor.Context, e warmStop) {
+	work, group := l.work(), l.group()
+	l.Await(ctx, func(c context.Context) any {
+		ended, err := work.cancel(c, e.transfers, "the set was changed or removed")
+		if err == nil {
+			err = work.closeGroup(c, group)
+		}
+		for _, t := range ended {
+			if e.discard && t.Phase == transfer.PhaseCompleted {
+				work.remove(c, []string{t.Spec.Destination})
+			}
+		}
+		return &warmStopped{ended: ended, err: err}
+	})
+}
+
+// onStopped records the end of a run that was stopped. After an error, the run continues from the
+// record.
+func (l *warmLogic) onStopped(ctx actor.Context, msg *warmStopped) {
+	if msg.err != nil {
+		l.Refuse(ctx, record.AsError(msg.err))
+		l.Reload(ctx)
+		return
+	}
+	cause := l.state.Err
+	if cause == nil {
+		for _, t := range msg.ended {
+			l.recordResult(t.Spec.ID, t)
+		}
+	} else {
+		l.logFailure(cause)
+	}
+	l.state.Abandon(cause, time.Now())
+	if l.seal(0) != nil { // the results do not fit
+		if err := l.revert(); err != nil {
+			panic(err)
+		}
+		l.state.Abandon(cause, time.Now())
+		_ = l.seal(0) // without any room left, the record stays as it is
+	}
+	l.removeObsolete()
+	l.Queue(warmRelease{})
+}
+
+func (l *warmLogic) logFailure(e *errcode.Error) {
+	l.cfg.Logger.Warn("warm set not brought up to date", slog.String("set", l.At.ID), slog.Any("error", e))
+}
+
+func (l *warmLogic) work() *warmWork {
+	return &warmWork{Config: l.cfg, spec: l.state.Spec, log: l.cfg.Logger.With(slog.String("set", l.At.ID))}
+}
+
+func (l *warmLogic) execute(ctx actor.Context, effect any) {
+	switch e := effect.(type) {
+	case warmStop:
+		l.cancelDownloads(ctx, e)
+	case warmRelease:
+		l.stopping = false
+		l.Queue(warmAdvance{})
+		l.Own(ctx)
+	case warmReload:
+		l.Refuse(ctx, record.NotHere(l.At.ID))
+		l.Reload(ctx)
+	case warmRecover:
+		l.findDownloads(ctx)
+	case warmAdvance:
+		l.advance(ctx)
+	case warmReadList:
+		l.readList(ctx, e.check)
+	case warmFinishCheck:
+		l.finishCheck(e.check)
+	case warmEnd:
+		l.end(e.run)
+	case *warmStep:
+		l.Await(ctx, e.do)
+	}
+}

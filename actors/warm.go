@@ -1,0 +1,140 @@
+package actors
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/internal/places"
+	"godwit/actors/internal/sets"
+	"godwit/actors/record"
+	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/content"
+	"godwit/transfer/current"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+	"godwit/transfer/warm"
+)
+
+// maxWarmSets is the maximum number of warm sets.
+const maxWarmSets = 100
+
+var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
+
+// CreateWarmSet creates a warm set, or finds the one with the same settings. Replace changes the
+// settings of an existing set. Secret signs deliveries of a webhook if neither the caller nor the
+// set has a secret; used reports that.
+func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
+	spec, e := warm.Normalize(spec)
+	if e != nil {
+		return state, false, e
+	}
+	if err := s.admitWarmSet(ctx, &spec); err != nil {
+		return state, false, err
+	}
+	change, err := record.SealWarmSetChange(spec, secret, s.cfg.Sealer)
+	if err != nil {
+		return state, false, err
+	}
+	op := message.OpCreate
+	if replace {
+		op = message.OpChange
+	}
+	if err := sets.Ask(ctx, s, warmAddress(spec.Name), op, change, nil); err != nil {
+		return state, false, err
+	}
+	state, err = s.WarmSet(ctx, spec.Name)
+	return state, state.Spec.Group.Task != nil && secret != "" && state.Spec.Group.Task.Secret == secret, err
+}
+
+// admitWarmSet applies the access rules and the quota. Concurrent calls may exceed the quota.
+func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
+	example := spec.Download
+	example.Destination += "x"
+	if e := s.Access().Check(&example); e != nil {
+		e.Field = "download." + e.Field
+		return e
+	}
+	if e := s.Access().CheckTask(spec.Group.Task); e != nil {
+		e.Field = "completionGroup." + e.Field
+		return e
+	}
+	if _, err := s.WarmSet(ctx, spec.Name); !errors.Is(err, errNoWarmSet) {
+		return err
+	}
+	names, err := s.records.WarmSets(ctx, "", maxWarmSets)
+	if err == nil && len(names) == maxWarmSets {
+		return &errcode.Error{Code: errcode.Quota, Op: "create warm set", Subject: spec.Name, Field: "name", Message: "there are 100 warm sets already; remove some"}
+	}
+	return err
+}
+
+func warmAddress(name string) record.Address { return record.Address{Kind: record.KindWarm, ID: name} }
+
+// WarmSet returns a warm set as it is recorded.
+func (s *System) WarmSet(ctx context.Context, name string) (warm.State, error) {
+	return s.records.WarmSet(ctx, name)
+}
+
+// WarmSets lists warm sets by name.
+func (s *System) WarmSets(ctx context.Context, after string, limit int) (found []warm.State, more bool, err error) {
+	names, err := s.records.WarmSets(ctx, after, limit)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, name := range names {
+		if state, err := s.WarmSet(ctx, name); err == nil {
+			found = append(found, state)
+		} else if !errors.Is(err, errNoWarmSet) {
+			return nil, false, err
+		}
+	}
+	return found, len(names) == limit, nil
+}
+
+// RunWarmSet begins a run, or joins the current one; see [warm.State.MayBegin].
+func (s *System) RunWarmSet(ctx context.Context, name string) (warm.State, error) {
+	if err := sets.Ask(ctx, s, warmAddress(name), message.OpRun, &clusterpb.Empty{}, nil); err != nil {
+		return warm.State{}, err
+	}
+	return s.WarmSet(ctx, name)
+}
+
+// DeleteWarmSet cancels the downloads of a warm set and deletes its record.
+func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
+	if _, err := s.WarmSet(ctx, name); err != nil {
+		return err
+	}
+	err := sets.Ask(ctx, s, warmAddress(name), message.OpDelete, &clusterpb.Empty{}, nil)
+	if errors.Is(err, errNoWarmSet) { // the request was repeated
+		return nil
+	}
+	return err
+}
+
+// serveTouch handles the report of a node of an earlier release that it has changed a warm set.
+func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
+	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
+	return &clusterpb.Empty{}, sets.Ask(ctx, s, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)
+}
+
+// warmEngine implements sets.WarmEngine.
+type warmEngine struct{ *System }
+
+func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
+	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)
+	return found.Content, found.Size, err
+}
+
+func (w warmEngine) IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error) {
+	c, err := w.Compare(ctx, spec, remembered, current.Policy{TrustHidden: true})
+	return c.Unchanged, c.Source, err
+}
+
+func (w warmEngine) RemoveResult(ctx context.Context, d *request.Spec) error {
+	if err := w.cfg.stores().For(ctx).Of(d, d.Destination).Delete(ctx, places.Name(d.Destination)); err != nil {
+		return record.StoreError(err)
+	}
+	return nil
+}
