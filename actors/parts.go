@@ -34,7 +34,7 @@ func (s *System) admissionConfig() admission.Config {
 func (s *System) registryConfig() *shard.RegistryConfig {
 	return &shard.RegistryConfig{
 		Self: ownership.Owner{Node: s.cfg.Node, Incarnation: s.cfg.Incarnation}, Alone: s.cfg.Peers == nil,
-		Records: s.records, Ended: s.cfg.Ended, SkipWarmSets: cfg.OnDemand, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
+		Records: s.records, Ended: s.cfg.Ended, SkipWarmSets: s.cfg.OnDemand, Summarize: s.cfg.RemoteRecords, Nodes: s.nodes, Owners: s.owners, Shards: s.shardConfig, Admission: s.slots,
 		Hint: func(ctx context.Context, to Member) error {
 			return callPeer(ctx, s.cfg.Peers, to, kindOwners, &clusterpb.OwnersCall{}, &clusterpb.OwnersResult{})
 		},

@@ -308,6 +308,14 @@ func (s *State) AddVersion(i *Item, v Version) {
 	s.Obsolete = s.Obsolete[max(0, len(s.Obsolete)-maxVersions):]
 }
 
+// Discard marks the destination of a canceled download as obsolete, because a node may have
+// published the file just before it crashed. The only version of an item is never discarded.
+func (s *State) Discard(i *Item, destination string) {
+	if s.Spec.Keep > 1 && !slices.ContainsFunc(i.Versions, func(v Version) bool { return v.Destination == destination }) {
+		s.Obsolete = append(s.Obsolete, destination)
+	}
+}
+
 // Removed forgets obsolete versions, and reports whether there were any of them.
 func (s *State) Removed(destinations []string) bool {
 	before, sorted := len(s.Obsolete), slices.Sorted(slices.Values(destinations))

@@ -332,6 +332,7 @@ func (l *warmLogic) recordResult(id string, t *transfer.State) bool {
 		item.Outcome, item.Err = warm.Failed, t.Err
 	case t.Phase != transfer.PhaseCompleted:
 		item.Outcome, item.Err = warm.Failed, errcode.Errorf(errcode.State, "its download was canceled")
+		l.state.Discard(item, t.Spec.Destination)
 	default:
 		if t.Gen.Warning != nil {
 			l.cfg.Logger.Warn("a download of a warm set has a warning", slog.String("set", l.At.ID),

@@ -338,11 +338,10 @@ func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string
 	states, errs := make([]*transfer.State, len(transfers)), make([]error, len(transfers))
 	inParallel(ctx, warmParallel, transfers, func(i int, id string) {
 		snap, err := w.Warm.Command(ctx, id, transfer.Cancel{By: "warm set " + w.spec.Name, Reason: reason}, "")
-		if hasCode(err, errcode.State) { // it has ended
-			snap, err = w.Warm.Get(ctx, id)
-		}
-		if err == nil {
+		if err == nil && snap.State.Phase.Terminal() {
 			states[i] = &snap.State
+		} else if err == nil || hasCode(err, errcode.State) { // it has ended, or is being published
+			states[i], err = w.awaitEnd(ctx, id)
 		}
 		errs[i] = err
 	})
@@ -350,6 +349,20 @@ func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string
 		return nil, errs[i]
 	}
 	return slices.DeleteFunc(states, func(s *transfer.State) bool { return s == nil }), nil
+}
+
+func (w *warmWork) awaitEnd(ctx context.Context, id string) (state *transfer.State, err error) {
+	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+	defer cancel()
+	open := map[string]bool{id: true}
+	err = w.watch(ctx, open, func(_ string, ended *transfer.State) {
+		state = ended
+		clear(open)
+	})
+	if state == nil && ctx.Err() != nil {
+		return nil, errcode.Errorf(errcode.Overloaded, "the download %s is still being published; try again", id)
+	}
+	return state, err
 }
 
 // remove deletes versions, and returns those that are gone.
