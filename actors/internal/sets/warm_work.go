@@ -79,10 +79,6 @@ type warmGroup struct {
 	hasMembers bool
 }
 
-func hasCode(err error, code errcode.Code) bool {
-	return err != nil && record.AsError(err).Code == code
-}
-
 func isTransient(err error) bool {
 	return err != nil && record.AsError(err).Code.Class() == errcode.Transient
 }
