@@ -5,11 +5,14 @@ import (
 	"errors"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"godwit/actors/internal/message"
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
@@ -41,10 +44,7 @@ func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool
 	if replace {
 		op = message.OpChange
 	}
-	if err := sets.Ask(ctx, s, warmAddress(spec.Name), op, change, nil); err != nil {
-		return state, false, err
-	}
-	state, err = s.WarmSet(ctx, spec.Name)
+	state, err = s.askWarmSet(ctx, spec.Name, op, change)
 	return state, state.Spec.Group.Task != nil && secret != "" && state.Spec.Group.Task.Secret == secret, err
 }
 
@@ -72,6 +72,14 @@ func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
 
 func warmAddress(name string) record.Address { return record.Address{Kind: record.KindWarm, ID: name} }
 
+func (s *System) askWarmSet(ctx context.Context, name, op string, call proto.Message) (warm.State, error) {
+	var body recordpb.WarmSet
+	if err := sets.Ask(ctx, s, warmAddress(name), op, call, &body); err != nil {
+		return warm.State{}, err
+	}
+	return record.OpenWarmSet(&body, name, &recordpb.WarmState{}, s.cfg.Sealer)
+}
+
 // WarmSet returns a warm set as it is recorded.
 func (s *System) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	return s.records.WarmSet(ctx, name)
@@ -95,10 +103,7 @@ func (s *System) WarmSets(ctx context.Context, after string, limit int) (found [
 
 // RunWarmSet begins a run, or joins the current one; see [warm.State.MayBegin].
 func (s *System) RunWarmSet(ctx context.Context, name string) (warm.State, error) {
-	if err := sets.Ask(ctx, s, warmAddress(name), message.OpRun, &clusterpb.Empty{}, nil); err != nil {
-		return warm.State{}, err
-	}
-	return s.WarmSet(ctx, name)
+	return s.askWarmSet(ctx, name, message.OpRun, &clusterpb.Empty{})
 }
 
 // DeleteWarmSet cancels the downloads of a warm set and deletes its record.

@@ -233,7 +233,7 @@ func TestInterruptedWarmRunLeavesNothing(t *testing.T) {
 					b.Errorf("crash %d: two versions should stay: %q", n/2, files)
 				}
 			} else if s := b.warmSet(sys); !s.Succeeded.Equal(s.Started) || len(s.Obsolete) > 0 || len(files) != 3 {
-				b.Errorf("crash %d: files %q of %+v", n/2, files, s)
+				b.Errorf("crash %d: files %q, first item %s (%v)\n%s", n/2, files, s.Items[0].Outcome, s.Items[0].Err, strings.Join(b.log.all(), "\n"))
 			}
 		})
 	}

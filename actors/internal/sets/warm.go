@@ -136,7 +136,7 @@ func (l *warmLogic) onRequest(ctx actor.Context, r *message.EntityRequest, to *a
 		if l.state.MayBegin(time.Now()) {
 			l.begin()
 		}
-		l.answer(to, nil)
+		l.respond(to)
 	case r.Op != message.OpDelete:
 		return unreadable(r.Op)
 	case l.busy():
@@ -180,10 +180,16 @@ func (l *warmLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 			l.state = before
 			return e
 		}
-		l.Queue(warmAdvance{})
 	}
-	l.answer(to, nil)
+	l.respond(to)
+	l.Queue(warmAdvance{})
 	return nil
+}
+
+// respond responds with the last commit, once that is recorded.
+func (l *warmLogic) respond(to *actor.PID) {
+	body := l.body
+	l.answer(to, func() proto.Message { return body })
 }
 
 // stopFor ends the run and its downloads, and then handles the request again.

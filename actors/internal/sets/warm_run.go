@@ -136,11 +136,15 @@ func (l *warmLogic) advance(ctx actor.Context) {
 
 // findDownloads finds out which downloads the previous owner has named but not created.
 func (l *warmLogic) findDownloads(ctx actor.Context) {
-	work, named := l.work(), l.state.Pending()
+	work, run, named := l.work(), l.state.Run, l.state.Pending()
 	if !l.state.Running || l.state.Fetching {
 		named = nil
 	}
-	l.Await(ctx, func(c context.Context) any { return &warmRecovered{work.missing(c, named)} })
+	l.Await(ctx, func(c context.Context) any {
+		missing := work.missing(c, named)
+		work.join(c, run, slices.DeleteFunc(named, func(id string) bool { return slices.Contains(missing, id) }))
+		return &warmRecovered{missing}
+	})
 }
 
 // onRecovered continues what the record describes.

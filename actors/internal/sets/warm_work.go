@@ -292,6 +292,16 @@ func (w *warmWork) missing(ctx context.Context, transfers []string) []string {
 	return slices.DeleteFunc(missing, func(id string) bool { return id == "" })
 }
 
+// join adds the downloads of a run to its completion group, in case their creation was
+// interrupted. Once the group is enabled, it would refuse them.
+func (w *warmWork) join(ctx context.Context, run string, transfers []string) {
+	inParallel(ctx, warmParallel, transfers, func(_ int, id string) {
+		if strings.HasPrefix(id, run+"-") {
+			_ = Join(ctx, w.Cluster, run, id) // a download that cannot join ends, and follow reports that
+		}
+	})
+}
+
 // follow reports the end of each download.
 func (w *warmWork) follow(ctx context.Context, transfers []string, report func(any)) {
 	open := map[string]bool{}
