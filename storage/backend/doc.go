@@ -2,6 +2,6 @@
 // FTP servers. The packages below it implement the contract, and package backendtest checks them.
 //
 // Every [Backend] describes and reads files. What else a place can do is expressed by the optional
-// interfaces [PartWriter], [StreamWriter], [Lister], [Pinner], [Remover] and [Copier]. A [Resolver]
-// is the only way to get a Backend.
+// interfaces [PartWriter], [StreamWriter], [Lister], [Pinner], [Remover], [FolderRemover] and
+// [Copier]. A [Resolver] is the only way to get a Backend.
 package backend

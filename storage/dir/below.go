@@ -17,8 +17,12 @@ import (
 func (o *Objects) Below(top string) *Objects {
 	other := *o
 	other.top, other.folders = filepath.Clean(top), newFolders()
+	other.folders.keep = keptFolders
 	return &other
 }
+
+// keptFolders is how many idle folders stay open below a top, whose files are used in order.
+const keptFolders = 32
 
 // errLink is the cause for a path through a link.
 var errLink = &storage.Error{Op: "open", Name: "folder", Kind: storage.ErrInvalid, Err: storage.ErrNotFile}

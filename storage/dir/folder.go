@@ -59,6 +59,8 @@ func (f *folder) closeFiles() {
 type folders struct {
 	mu   sync.Mutex
 	open map[string]*folder // guarded by mu
+	// keep is how many folders stay open for folderIdleTimeout although no upload is expected.
+	keep int
 }
 
 func newFolders() *folders { return &folders{open: map[string]*folder{}} }
@@ -93,7 +95,7 @@ func (s *folders) add(path string, f *folder) {
 func (s *folders) release(path string, f *folder) {
 	s.mu.Lock()
 	f.users--
-	if f.users == 0 && len(f.uploads) > 0 {
+	if f.users == 0 && (len(f.uploads) > 0 || s.open[path] == f && len(s.open) <= s.keep) {
 		if !f.closeScheduled {
 			f.closeScheduled = true
 			time.AfterFunc(folderIdleTimeout, panics.Guard(context.Background(), func() { s.closeUnused(path, f) }))

@@ -49,6 +49,14 @@ func (t *task) copy(ctx context.Context) error {
 	if err == nil {
 		t.succeed(r, written)
 	}
+	return explainObstacle(err)
+}
+
+// explainObstacle names the way out if a write fails because of what the destination has at its path.
+func explainObstacle(err error) error {
+	if errors.Is(err, storage.ErrNotFile) || errors.Is(err, storage.ErrNotFolder) {
+		return errcode.Errorf(errcode.PathInvalid, "the destination has a folder in place of this file, or a file or link in place of one of its folders; remove that from the destination")
+	}
 	return err
 }
 

@@ -124,6 +124,8 @@ func (w *world) place(scheme, name string) *place {
 		server := sftptest.New(w.T, top, nil)
 		p.URL, p.Headers = "sftp://"+server.Addr+"/~/", backendtest.Login(sftptest.User, sftptest.Password)
 		p.Network = remote.Network{HostKey: ssh.FingerprintSHA256(server.HostKey)}
+	default:
+		p.Location = realServer(w.T, scheme, top)
 	}
 	p.URL += name + "/"
 	return p

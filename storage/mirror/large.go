@@ -21,7 +21,7 @@ func (t *task) prepareLarge(ctx context.Context) error {
 			return err
 		}
 		if err := x.files.MakeFolder(ctx, x.name(t.Path)); err != nil {
-			return err
+			return explainObstacle(err)
 		}
 	}
 	return t.makeRoom(ctx)

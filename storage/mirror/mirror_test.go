@@ -34,30 +34,36 @@ func TestAllPairs(t *testing.T) {
 			t.Run(source+" to "+destination, func(t *testing.T) {
 				t.Parallel()
 				p := newPair(t, source, destination)
-				p.from.put("a b%41#?.txt", "odd")
-				p.from.put("empty", "")
-				p.from.put("sub/deep/gone", "one")
-				p.from.put("z", "first")
-				p.run("a b%41#?.txt=new", "empty=new", "sub/deep/gone=new", "z=new")
-				p.to.expect(p.from.files())
-				p.finish(p.plan(), noReads)
-
-				p.from.put("z", "other")
-				p.from.remove("sub/deep/gone")
-				if p.from.folder != "" {
-					must(t, os.RemoveAll(filepath.Join(p.from.folder, "sub")))
-				}
-				p.to.remove("empty")
-				backup := p.to.beside("backup")
-				p.spec.BackupDir = backup.URL
-				p.run("empty=repaired", "sub/deep/gone=deleted", "z=changed")
-				p.to.expect(p.from.files())
-				backup.expect(map[string]string{"sub/deep/gone": "one", "z": "first"})
-				if _, err := os.Stat(filepath.Join(p.to.folder, "sub")); err == nil && destination != "webdav" {
-					t.Error("the emptied folder is still there")
-				}
+				p.copyChangeDelete()
 			})
 		}
+	}
+}
+
+// copyChangeDelete makes a first run, one without changes, and one with all kinds of changes.
+func (p *pair) copyChangeDelete() {
+	t := p.T
+	p.from.put("a b%41#?.txt", "odd")
+	p.from.put("empty", "")
+	p.from.put("sub/deep/gone", "one")
+	p.from.put("z", "first")
+	p.run("a b%41#?.txt=new", "empty=new", "sub/deep/gone=new", "z=new")
+	p.to.expect(p.from.files())
+	p.finish(p.plan(), noReads)
+
+	p.from.put("z", "other")
+	p.from.remove("sub/deep/gone")
+	if p.from.folder != "" {
+		must(t, os.RemoveAll(filepath.Join(p.from.folder, "sub")))
+	}
+	p.to.remove("empty")
+	backup := p.to.beside("backup")
+	p.spec.BackupDir = backup.URL
+	p.run("empty=repaired", "sub/deep/gone=deleted", "z=changed")
+	p.to.expect(p.from.files())
+	backup.expect(map[string]string{"sub/deep/gone": "one", "z": "first"})
+	if _, err := os.Stat(filepath.Join(p.to.folder, "sub")); err == nil && !strings.HasPrefix(p.to.URL, "webdav") {
+		t.Error("the emptied folder is still there")
 	}
 }
 
