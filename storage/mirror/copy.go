@@ -68,7 +68,7 @@ func (t *task) write(ctx context.Context, data []byte, from *reader) (tree.Versi
 	if x.store != nil {
 		return t.put(ctx, data, from, replace)
 	}
-	err := x.send(ctx, t.Path, t.token, from.version, replace, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
+	err := x.send(ctx, t.Path, t.token(t.Path), from.version, replace, func(_ context.Context, offset, length int64) (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(data[offset : offset+length])), nil
 	})
 	if err != nil {
@@ -120,7 +120,7 @@ func (t *task) copyLink(ctx context.Context) error {
 	if err := t.makeRoom(ctx); err != nil {
 		return err
 	}
-	if err := x.files.PutLink(ctx, x.name(t.Path), t.Source.ETag, t.token, t.Destination != nil); err != nil {
+	if err := x.files.PutLink(ctx, x.name(t.Path), t.Source.ETag, t.token(t.Path), t.Destination != nil); err != nil {
 		return err
 	}
 	t.Succeed(t.Outcome, t.rules.InSync(*t.Source, *t.Source))
@@ -140,7 +140,7 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	}
 	from := storage.CopySource{Name: t.source.name(t.Path), ETag: t.Source.ETag}
 	info, err := copier.CopyFile(ctx, from, t.destination.name(t.Path), storage.CompleteOptions{
-		Token: t.token, Size: t.Source.Size, NoCRC64: true, Replace: t.Destination != nil, TrustServer: true,
+		Token: t.token(t.Path), Size: t.Source.Size, NoCRC64: true, Replace: t.Destination != nil, TrustServer: true,
 		Header: t.header, ContentType: mime.TypeByExtension(path.Ext(t.Path)),
 	})
 	if err != nil || info.ETag == "" {
@@ -168,20 +168,17 @@ func (t *task) recover(ctx context.Context) error {
 	if err := t.guard(ctx); err != nil {
 		return err
 	}
-	if err := x.discard(ctx, t.Path, t.token); err != nil || x.store == nil || t.Action != tree.Copy || t.Source.Kind != tree.Regular {
+	if err := x.discard(ctx, t.Path, t.token(t.Path)); err != nil || x.store == nil || t.Action != tree.Copy || t.Source.Kind != tree.Regular {
 		return err
 	}
 	info, err := x.store.Stat(ctx, x.name(t.Path))
-	if err != nil || info.Token != t.token || t.Source.Size >= 0 && info.Size != t.Source.Size {
+	if err != nil || info.Token != t.token(t.Path) || t.Source.Size >= 0 && info.Size != t.Source.Size {
 		return nil //nolint:nilerr // copying reports the error
 	}
 	if x.files != nil {
 		// A local file keeps its token when somebody writes to it, but gets a new time.
 		if !info.ModTime.Before(t.rules.Started) && !info.ModTime.Truncate(t.Source.Precision).Equal(t.Source.ModTime) {
 			return nil
-		}
-		if err := t.checkSpelling(ctx); err != nil {
-			return err
 		}
 		if info.CRC64, err = t.VerifyContent(ctx, t.Path); err != nil {
 			return err

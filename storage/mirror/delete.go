@@ -132,17 +132,17 @@ func (t *task) unchanged(now *tree.Version) bool {
 func (t *task) backUp(ctx context.Context, v *tree.Version) error {
 	x := t.destination
 	if x.files != nil {
-		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token)
+		return x.files.LinkTo(ctx, x.name(t.Path), t.backup.files, t.backup.name(t.Path), t.token(t.Path))
 	}
 	if copier, ok := x.Backend.(backend.Copier); ok {
 		from := storage.CopySource{Name: x.name(t.Path), ETag: v.ETag}
-		_, err := copier.CopyFile(ctx, from, t.backup.name(t.Path), storage.CompleteOptions{Token: t.token, Size: v.Size, NoCRC64: true, Replace: true, Header: t.header})
+		_, err := copier.CopyFile(ctx, from, t.backup.name(t.Path), storage.CompleteOptions{Token: t.token(t.Path), Size: v.Size, NoCRC64: true, Replace: true, Header: t.header})
 		return err
 	}
 	if v.Size < 0 || t.Destination.Kind != tree.Regular {
 		return errcode.Errorf(errcode.PathInvalid, "a link or a file of unknown size cannot be copied to the backup folder")
 	}
-	return t.backup.send(ctx, t.Path, t.token, *v, true, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
+	return t.backup.send(ctx, t.Path, t.token(t.Path), *v, true, func(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 		req := x.at(t.Path).Request()
 		req.Offset, req.Size = offset, v.Size
 		r, err := x.Open(ctx, req)

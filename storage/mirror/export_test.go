@@ -1,4 +1,4 @@
 package mirror
 
-// Token returns the token of the run.
-func (m *Mirror) Token() string { return m.token }
+// Token returns the token of a path in the run.
+func (m *Mirror) Token(path string) string { return m.token(path) }

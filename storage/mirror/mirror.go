@@ -13,6 +13,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"net/http"
 	"sync/atomic"
@@ -36,8 +37,6 @@ type Mirror struct {
 	source, destination *end
 	// backup is nil without a backup folder.
 	backup *end
-	// token marks the files of this run and names their temporary files.
-	token  string
 	header http.Header
 	// noServerCopy is set once the server has refused a copy, unconditional once it has refused a
 	// conditional write, and loggedIn once an entry has ended without a refused login.
@@ -65,8 +64,7 @@ func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirro
 	if from.URL, from.Account = t.Source, t.SourceAccount; t.BetweenServers() {
 		from.Headers, from.Network = t.SourceHeaders, t.SourceNetwork
 	}
-	name := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d", spec.Name, rules.Run, rules.Started.Unix()))
-	m := &Mirror{spec: spec, rules: rules, token: fmt.Sprintf("sync-%x", name[:8]), header: http.Header{}}
+	m := &Mirror{spec: spec, rules: rules, header: http.Header{}}
 	for _, h := range t.ObjectHeaders {
 		m.header.Add(h.Name, h.Value)
 	}
@@ -126,6 +124,13 @@ func (x *end) at(path string) backend.Location {
 
 // name returns the name of a path in the store.
 func (x *end) name(path string) string { return locator.NameInStore(x.folder.URL) + path }
+
+// token marks the file that this run writes to a path, and names its temporary file. Paths that a
+// destination takes for the same have different tokens, so that they never share a temporary file.
+func (m *Mirror) token(path string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", m.spec.Name, m.rules.Run, m.rules.Started.Unix(), path))
+	return hex.EncodeToString(sum[:8])
+}
 
 // Concurrency returns the default number of files that are copied at a time.
 func (m *Mirror) Concurrency() int {

@@ -14,6 +14,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"golang.org/x/net/webdav"
 
 	"godwit/storage/backend"
 	"godwit/storage/mirror"
@@ -363,12 +366,83 @@ func TestCanceledRunLeavesNoTemporaryFile(t *testing.T) {
 	p := newPair(t, "file", "file")
 	p.from.put("a", "x")
 	entries := p.plan()
-	p.to.put(".a."+p.Token()+".godwit-part", "half")
+	p.to.put(".a."+p.Token("a")+".godwit-part", "half")
 	must(t, p.Discard(t.Context(), entries))
 	p.to.expect(map[string]string{})
 
-	p.to.put(".a."+p.Token()+".godwit-part", "half")
+	p.to.put(".a."+p.Token("a")+".godwit-part", "half")
 	p.from.remove("a")
 	p.finish(entries, mirror.Hooks{Resumed: true}, "a=vanished")
 	p.to.expect(map[string]string{})
+}
+
+func TestExcludedAndUnreadableFolders(t *testing.T) {
+	p := newPair(t, "file", "file")
+	for _, name := range []string{"a", "excluded/f", "locked/f", "z"} {
+		p.from.put(name, "x")
+	}
+	p.spec.Filter.Exclude = []string{"excluded/"}
+	p.spec.Template.Source = "http://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/excluded/":
+			t.Error("the excluded folder is listed")
+		case "/locked/":
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			indexPages(p.from.folder)(w, r)
+		}
+	})) + "/"
+	entries := p.plan()
+	if len(p.gaps) != 1 || p.gaps[0].Folder != "locked/" || p.gaps[0].Err.Code != errcode.ListDenied {
+		t.Fatalf("gaps: %v", p.gaps)
+	}
+	p.gaps = nil
+	p.finish(entries, mirror.Hooks{}, "a=new", "z=new")
+	if rest := slices.Collect(p.ListSource(t.Context(), "locked0")); len(rest) != 1 || rest[0].Path != "z" {
+		t.Errorf("after a cursor: %v", rest)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if files := slices.Collect(p.ListDestination(ctx, "")); len(files) == 0 || files[len(files)-1].Err == nil {
+		t.Errorf("an interrupted listing looks complete: %v", files)
+	}
+}
+
+// Taking the file for a copy of the source would let the deletion of its other spelling remove it.
+func TestDestinationThatIgnoresCase(t *testing.T) {
+	p := newPair(t, "file", "webdav")
+	p.from.put("Name", "x")
+	p.to.put("name", "x")
+	server := &webdav.Handler{FileSystem: webdav.Dir(p.to.folder), LockSystem: webdav.NewMemLS()}
+	p.spec.Template.Destination = "webdav://" + p.serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.Path = strings.ToLower(r.URL.Path)
+		server.ServeHTTP(w, r)
+	})) + "/"
+	p.run("Name=name.collision")
+	p.to.expect(map[string]string{"name": "x"})
+}
+
+func TestRefusalsOfABucket(t *testing.T) {
+	for code, stops := range map[string]bool{"AccessDenied": false, "ExpiredToken": true, "QuotaExceeded": true} {
+		p := newPair(t, "file", "s3")
+		p.from.put("a", "x")
+		entries := p.plan()
+		p.fake.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusForbidden, Code: code} })
+		if err := p.Apply(t.Context(), entries, mirror.Hooks{}); (err != nil) != stops || (entries[0].Outcome == tree.Failed) == stops {
+			t.Errorf("%s: %v, %+v", code, err, entries[0])
+		}
+	}
+}
+
+func TestCompareChecksumFindsSilentDamage(t *testing.T) {
+	p := newPair(t, "file", "sftp")
+	p.from.put("a", "good")
+	p.from.put("b", "good")
+	p.run("a=new", "b=new")
+	p.to.clock = p.from.clock.Add(time.Minute)
+	p.to.put("b", "evil")
+	p.run()
+	p.spec.Compare = tree.CompareChecksum
+	p.run("b=changed")
+	p.to.expect(p.from.files())
 }

@@ -28,7 +28,7 @@ func isExists(err error) bool {
 func (t *task) put(ctx context.Context, data []byte, from *reader, replace bool) (tree.Version, error) {
 	x := t.destination
 	opts := storage.CompleteOptions{
-		Token: t.token, Size: from.size, CRC64: from.crc.Sum64(), Replace: replace, ModTime: from.version.ModTime,
+		Token: t.token(t.Path), Size: from.size, CRC64: from.crc.Sum64(), Replace: replace, ModTime: from.version.ModTime,
 		TrustServer: !t.doubt, // the listing has shown that the name is free
 	}
 	if t.spec.Perms {
@@ -82,7 +82,7 @@ func (x *end) upload(name, token string) (*upload.Upload, error) {
 	}
 	return &upload.Upload{
 		URL: at.URL, Headers: at.Headers, Network: at.Network, Name: path.Base(name), Connections: 1,
-		Outgoing: request.Outgoing{Name: name}, Session: remote.Session{URL: upload.PartialURLWith(destination, name, token)},
+		Outgoing: request.Outgoing{Name: name}, Session: remote.Session{URL: upload.PartialURLWith(destination, token)},
 	}, nil
 }
 
@@ -131,7 +131,7 @@ func (m *Mirror) Discard(ctx context.Context, entries []tree.Entry) error {
 		if entries[i].Action == tree.NoAction {
 			continue
 		}
-		if err := m.destination.discard(ctx, entries[i].Path, m.token); err != nil {
+		if err := m.destination.discard(ctx, entries[i].Path, m.token(entries[i].Path)); err != nil {
 			return backend.AsError(err)
 		}
 	}

@@ -3,7 +3,6 @@ package upload
 import (
 	"bytes"
 	"crypto/rand"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"net/url"
@@ -31,18 +30,13 @@ const (
 
 // PartialURL returns the URL of a new temporary file beside a destination.
 func PartialURL(destination *url.URL) string {
-	return partialURL(destination, strings.ToLower(rand.Text()[:12]))
+	return PartialURLWith(destination, strings.ToLower(rand.Text()[:12]))
 }
 
-// PartialURLWith is [PartialURL] with a name that follows from the name of a file and a token.
-func PartialURLWith(destination *url.URL, name, token string) string {
-	sum := sha256.Sum256([]byte(name + "\x00" + token))
-	return partialURL(destination, fmt.Sprintf("%x", sum[:6]))
-}
-
-func partialURL(destination *url.URL, id string) string {
+// PartialURLWith is [PartialURL] with a name that follows from a short token.
+func PartialURLWith(destination *url.URL, token string) string {
 	folder, name := path.Split(destination.Path)
-	end := "." + id + partSuffix
+	end := "." + token + partSuffix
 	for len(name) > maxName-len(".")-len(end) {
 		_, last := utf8.DecodeLastRuneInString(name)
 		name = name[:len(name)-last]
