@@ -44,8 +44,20 @@ func onSockets(t *testing.T, name string, seeds []string, change ...func(*cluste
 // process do that ends.
 type port struct {
 	net.Listener
-	// visited is closed when somebody has connected.
+	// visited receives a value for each of the first connections.
 	visited chan struct{}
+}
+
+// awaitVisits returns after n connections. Only a port that was open counts as closed.
+func (p *port) awaitVisits(t *testing.T, n int) {
+	t.Helper()
+	for range n {
+		select {
+		case <-p.visited:
+		case <-time.After(patience):
+			t.Fatal("nobody connects to the port")
+		}
+	}
 }
 
 func listening(t *testing.T) *port {
@@ -54,7 +66,7 @@ func listening(t *testing.T) *port {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &port{Listener: listener, visited: make(chan struct{})}
+	p := &port{Listener: listener, visited: make(chan struct{}, 8)}
 	go p.accept()
 	t.Cleanup(func() { p.Close() })
 	return p
@@ -63,14 +75,15 @@ func listening(t *testing.T) *port {
 func (p *port) accept() {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	for first := true; ; first = false {
+	for {
 		conn, err := p.Accept()
 		if err != nil {
 			return
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
-		if first {
-			close(p.visited)
+		select {
+		case p.visited <- struct{}{}:
+		default:
 		}
 	}
 }
@@ -106,6 +119,7 @@ func TestOnSocketsAKillIsSeen(t *testing.T) {
 	for _, seen := range []<-chan cluster.Topology{seen1, seen2, seen3} {
 		until(t, seen, "n1 n2 n3")
 	}
+	listener2.awaitVisits(t, 2)
 	listener2.Close()
 	if err := n2.Close(); err != nil {
 		t.Error(err)
@@ -120,11 +134,7 @@ func TestOnSocketsTheListenerIsTheProof(t *testing.T) {
 	_, listener2, seen2 := onSockets(t, "n2", []string{seedOf(n1)})
 	until(t, seen1, "n1 n2")
 	until(t, seen2, "n1 n2")
-	select {
-	case <-listener2.visited:
-	case <-time.After(patience):
-		t.Fatal("nobody connects to n2")
-	}
+	listener2.awaitVisits(t, 1)
 	addr := listener2.Addr().String()
 	listener2.Close()
 	until(t, seen1, "n1 n2:DEAD,gone")
