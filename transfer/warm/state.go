@@ -192,6 +192,9 @@ func (s *State) Abandon(cause *errcode.Error, now time.Time) {
 		}
 	}
 	s.Fail(cause, now)
+	if cause != nil && !s.Next.IsZero() { // even the start of the run may not have been recorded
+		s.Next = s.Ended.Add(retryDelay)
+	}
 }
 
 // End ends a run.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -191,5 +192,13 @@ func TestReusedNameIsNotObsolete(t *testing.T) {
 	s.SetList([]ListEntry{{URL: "http://h/a"}}, withoutQuery)
 	if !slices.Equal(s.Obsolete, []string{"file:///srv/w/20260101-000000-a"}) {
 		t.Errorf("%q", s.Obsolete)
+	}
+}
+
+func TestAbandonedRunIsNotRepeatedAtOnce(t *testing.T) {
+	s := startedState(t, func(s *Spec) { s.Every = time.Minute })
+	now := noon.Add(time.Hour)
+	if s.Abandon(invalid(errcode.TooLarge, "", "too large"), now); s.Running || !s.Next.After(now) {
+		t.Errorf("running %v, next run at %v", s.Running, s.Next)
 	}
 }
