@@ -63,6 +63,9 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 			return finished(id, at, c, data, err)
 		},
 		Notice: func(id string, at time.Time, t *task.State) (webhook.Event, error) {
+			if t.OfSync() {
+				return webhook.Event{Type: webhook.EventSyncFinished, ID: id, Cluster: cluster, Subject: t.Spec.Tag, Time: at, Data: []byte(t.Spec.Text)}, nil
+			}
 			return notice(id, cluster, at, t)
 		},
 	}

@@ -8,7 +8,10 @@ import (
 // engine is the actors system as the API sees it. The API listens before there is a system, so that
 // a node with many transfers shows signs of life while it loads them; it asks for nothing until the
 // node has started.
-type engine struct{ *actors.System }
+type engine struct {
+	*actors.System
+	syncs actors.Syncs
+}
 
 var (
 	_ api.Engine  = (*engine)(nil)

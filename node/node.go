@@ -37,6 +37,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/hf"
 	"godwit/storage/dir"
+	"godwit/storage/pages"
 	"godwit/storage/s3"
 	"godwit/transfer/errcode"
 )
@@ -285,7 +286,7 @@ func (n *Node) runSystem(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	n.engine.System = system
+	n.engine.System, n.engine.syncs = system, system.Syncs()
 	n.readiness.ready()
 	notify(daemon.SdNotifyReady)
 	n.cfg.Logger.InfoContext(ctx, "node is ready", slog.String("node", n.cfg.Name), slog.String("api", n.Addr()),
@@ -325,6 +326,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 		Sealer: n.sealer, Meter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
 		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
+	}
+	if n.state.Dir != "" {
+		cfg.Pages = pages.Folder(n.state.Dir)
 	}
 	if n.role.foreground {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)

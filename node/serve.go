@@ -28,6 +28,7 @@ func (n *Node) openAPI() error {
 		Engine:        n.engine,
 		Cluster:       n.engine,
 		Sets:          n.engine,
+		Syncs:         &n.engine.syncs,
 		Places:        n.listPlace,
 		Remotes:       n.remotes,
 		Spooler:       n.engine,
@@ -47,7 +48,7 @@ func (n *Node) openAPI() error {
 		Logger:        n.cfg.Logger,
 	}
 	if n.role.foreground {
-		cfg.Engine = n.callers.Engine(n.engine)
+		cfg.Engine, cfg.Syncs = n.callers.Engine(n.engine), n.callers.Syncs(cfg.Syncs)
 	} else {
 		cfg.Warm = n.engine
 		if !n.cfg.NoUI {

@@ -17,6 +17,8 @@ const (
 	// EventCompletionFinished: a completion group has fired. Its data is the
 	// group with all members.
 	EventCompletionFinished EventType = "godwit.completion_group.finished"
+	// EventSyncFinished: a run of a sync has ended. Its data has the status and the counts.
+	EventSyncFinished EventType = "godwit.sync.finished"
 	// EventNotification: a message for people.
 	EventNotification EventType = "godwit.notification"
 )

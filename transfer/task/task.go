@@ -122,3 +122,9 @@ type State struct {
 	// Submitted are the transfers that the task has created.
 	Submitted []string
 }
+
+// OfSync reports whether the task is the webhook or the command at the end of a run of a sync. Its
+// Spec.Tag is then the name of the sync, and its Spec.Text the data of the event.
+func (s *State) OfSync() bool {
+	return s.Spec.Kind != Notification && s.CompletionGroup == "" && s.Spec.Text != ""
+}

@@ -198,6 +198,13 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 	return nil
 }
 
+// SharesDestination reports whether the destination of one normalized spec contains that of the other.
+func (s *Spec) SharesDestination(o *Spec) bool {
+	a, errA := locator.ParseFolder(s.Template.Destination, "")
+	b, errB := locator.ParseFolder(o.Template.Destination, "")
+	return errA == nil && errB == nil && s.Template.DestinationAccount.S3.Endpoint == o.Template.DestinationAccount.S3.Endpoint && overlap(a, b)
+}
+
 // overlap reports whether one folder contains the other.
 func overlap(a, b locator.Location) bool {
 	return sameServer(a, b) && (strings.HasPrefix(a.Path, b.Path) || strings.HasPrefix(b.Path, a.Path))

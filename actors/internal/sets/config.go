@@ -48,6 +48,8 @@ type Config struct {
 	// Stores has the backends of syncs, and Pages their pages.
 	Stores places.Stores
 	Pages  pages.Objects
+	// Place returns the node that has an id, "" if none has, and the number of nodes that take work.
+	Place func(id string) (node string, nodes int)
 	// Batches has what only batches need.
 	Batches *Batches
 }
@@ -84,6 +86,8 @@ func New(cfg *Config, start Start) actor.Actor {
 		e.logic = &completionLogic{entity: e}
 	case record.KindGroup:
 		e.logic = &groupLogic{entity: e}
+	case record.KindSync:
+		e.logic = &syncLogic{entity: e}
 	case record.KindBatch:
 		e.logic = &batchLogic{entity: e}
 	case record.KindWarm:

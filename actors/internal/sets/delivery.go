@@ -2,6 +2,7 @@ package sets
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -67,6 +68,17 @@ func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *del
 
 // sendWebhook sends the event to the receiver, and tries simpler forms if it refuses the first.
 func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliveryOutcome) {
+	if t.OfSync() {
+		event, err := d.Actions.Notice(t.ID, t.Created, t)
+		if err != nil {
+			out.Attempt.Err = renderError(err)
+			return
+		}
+		for how, again := t.Spec.Hook, true; again; how, again = how.Fallback(out.Attempt.Status) {
+			d.send(ctx, request.Webhook{URL: t.Spec.URL, Secret: t.Spec.Secret}, how, event, out)
+		}
+		return
+	}
 	r, err := d.report(ctx, t, maxEvent)
 	if err != nil {
 		out.Attempt.Err = err
@@ -131,6 +143,20 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		}
 		return
 	}
+	run := func(ctx context.Context, stdin io.Reader) {
+		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
+		out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
+	}
+	if t.OfSync() {
+		event, err := d.Actions.Notice(t.ID, t.Created, t)
+		body, marshalErr := event.Marshal()
+		if err = cmp.Or(err, marshalErr); err != nil {
+			out.Attempt.Err = renderError(err)
+			return
+		}
+		run(ctx, bytes.NewReader(body))
+		return
+	}
 	r, err := d.report(ctx, t, maxEvent)
 	if err != nil {
 		out.Attempt.Err = err
@@ -150,10 +176,6 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 	if e != nil {
 		out.Attempt.Err = record.AsError(e)
 		return
-	}
-	run := func(ctx context.Context, stdin io.Reader) {
-		ran := d.Actions.Run(ctx, t.Spec.Command, stdin, t.ID, out.Number)
-		out.Attempt.Exit, out.Attempt.HasExit, out.Attempt.Output, out.Attempt.Err = ran.Exit, ran.HasExit, ran.Output, ran.Err
 	}
 	head, tail, streamed := bytes.Cut(body, marker)
 	if !streamed {

@@ -26,7 +26,7 @@ type Actions struct {
 	// link to them.
 	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
-	// Notice returns the event for a notification.
+	// Notice returns the event for a notification, or for the task of a sync.
 	Notice func(id string, at time.Time, t *task.State) (webhook.Event, error)
 }
 

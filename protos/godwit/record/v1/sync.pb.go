@@ -181,18 +181,14 @@ type SyncWork struct {
 	// The status with which the run ends when its batches have stopped.
 	Ending       string `protobuf:"bytes,4,opt,name=ending,proto3" json:"ending,omitempty"`
 	QueuedDryRun bool   `protobuf:"varint,5,opt,name=queued_dry_run,json=queuedDryRun,proto3" json:"queued_dry_run,omitempty"`
-	// The tasks of the newest run may not exist yet.
+	// The tasks of the newest run may not exist yet, and pages that no table names may exist.
 	Announce bool `protobuf:"varint,6,opt,name=announce,proto3" json:"announce,omitempty"`
-	// Pages that no table names may exist.
-	Sweep bool `protobuf:"varint,7,opt,name=sweep,proto3" json:"sweep,omitempty"`
+	// The source at the revision that the run has pinned; empty if it has no revisions.
+	Source string `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
 	// The sync is being deleted.
 	Removing bool `protobuf:"varint,8,opt,name=removing,proto3" json:"removing,omitempty"`
 	// A user has approved the deletions of the newest run.
-	Approved bool `protobuf:"varint,9,opt,name=approved,proto3" json:"approved,omitempty"`
-	// The completion group that waits for the run with the number member_run, and the phase of that member.
-	MemberOf      string `protobuf:"bytes,10,opt,name=member_of,json=memberOf,proto3" json:"member_of,omitempty"`
-	MemberRun     int64  `protobuf:"varint,11,opt,name=member_run,json=memberRun,proto3" json:"member_run,omitempty"`
-	MemberPhase   string `protobuf:"bytes,12,opt,name=member_phase,json=memberPhase,proto3" json:"member_phase,omitempty"`
+	Approved      bool `protobuf:"varint,9,opt,name=approved,proto3" json:"approved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,11 +265,11 @@ func (x *SyncWork) GetAnnounce() bool {
 	return false
 }
 
-func (x *SyncWork) GetSweep() bool {
+func (x *SyncWork) GetSource() string {
 	if x != nil {
-		return x.Sweep
+		return x.Source
 	}
-	return false
+	return ""
 }
 
 func (x *SyncWork) GetRemoving() bool {
@@ -288,27 +284,6 @@ func (x *SyncWork) GetApproved() bool {
 		return x.Approved
 	}
 	return false
-}
-
-func (x *SyncWork) GetMemberOf() string {
-	if x != nil {
-		return x.MemberOf
-	}
-	return ""
-}
-
-func (x *SyncWork) GetMemberRun() int64 {
-	if x != nil {
-		return x.MemberRun
-	}
-	return 0
-}
-
-func (x *SyncWork) GetMemberPhase() string {
-	if x != nil {
-		return x.MemberPhase
-	}
-	return ""
 }
 
 type SyncBatch struct {
@@ -1008,22 +983,17 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x06queued\x18\v \x01(\bR\x06queued\x12\x18\n" +
 	"\adropped\x18\f \x01(\x03R\adropped\x12.\n" +
 	"\x04work\x18\r \x01(\v2\x1a.godwit.record.v1.SyncWorkR\x04work\x12\x12\n" +
-	"\x04node\x18\x0e \x01(\tR\x04node\"\x87\x03\n" +
+	"\x04node\x18\x0e \x01(\tR\x04node\"\xaa\x02\n" +
 	"\bSyncWork\x12/\n" +
 	"\x04open\x18\x01 \x03(\v2\x1b.godwit.record.v1.SyncBatchR\x04open\x12\x14\n" +
 	"\x05spent\x18\x02 \x03(\tR\x05spent\x12-\n" +
 	"\x04done\x18\x03 \x03(\v2\x19.godwit.record.v1.PageRefR\x04done\x12\x16\n" +
 	"\x06ending\x18\x04 \x01(\tR\x06ending\x12$\n" +
 	"\x0equeued_dry_run\x18\x05 \x01(\bR\fqueuedDryRun\x12\x1a\n" +
-	"\bannounce\x18\x06 \x01(\bR\bannounce\x12\x14\n" +
-	"\x05sweep\x18\a \x01(\bR\x05sweep\x12\x1a\n" +
+	"\bannounce\x18\x06 \x01(\bR\bannounce\x12\x16\n" +
+	"\x06source\x18\a \x01(\tR\x06source\x12\x1a\n" +
 	"\bremoving\x18\b \x01(\bR\bremoving\x12\x1a\n" +
-	"\bapproved\x18\t \x01(\bR\bapproved\x12\x1b\n" +
-	"\tmember_of\x18\n" +
-	" \x01(\tR\bmemberOf\x12\x1d\n" +
-	"\n" +
-	"member_run\x18\v \x01(\x03R\tmemberRun\x12!\n" +
-	"\fmember_phase\x18\f \x01(\tR\vmemberPhase\"b\n" +
+	"\bapproved\x18\t \x01(\bR\bapproved\"b\n" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +

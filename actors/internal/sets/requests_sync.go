@@ -1,0 +1,28 @@
+package sets
+
+import (
+	"context"
+
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// AskSync sends a request to a sync and returns its state.
+func (s *Requests) AskSync(ctx context.Context, name, op string, call *recordpb.SyncCall) (*tree.State, error) {
+	res := &recordpb.Sync{}
+	if err := Ask(ctx, s.cluster, record.Address{Kind: record.KindSync, ID: name}, op, call, res); err != nil || res.GetId() == "" {
+		return nil, err
+	}
+	state, err := record.DecodeSync(res, s.sealer)
+	if err != nil {
+		return nil, record.Quarantined(name, err)
+	}
+	return state, nil
+}
+
+// ListSyncs returns the first syncs after a name, which get reads, and whether there are more.
+func (s *Requests) ListSyncs(ctx context.Context, after string, limit int, get func(context.Context, string) (*tree.State, error)) ([]*tree.State, bool, error) {
+	return pageOf(ctx, s, record.KindSync, after, limit, errcode.SyncNotFound, get)
+}

@@ -1,0 +1,364 @@
+package sets
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+const (
+	// batchesPerNode keeps a node busy while one of its batches ends.
+	batchesPerNode = 2
+	// maxWindow bounds the pages between the oldest unfinished batch and the newest.
+	maxWindow = 256
+	// batchPoll is how often batches are asked for their progress.
+	batchPoll = 250 * time.Millisecond
+	// syncCheckpoint is how long progress may stay unrecorded.
+	syncCheckpoint = 2 * time.Second
+)
+
+// dealer passes once over the table of a run. It gives each page with work to a batch, and appends
+// the resulting pages, in order, to the table of finished pages.
+type dealer struct {
+	*syncWorker
+	done tree.Table
+	// queue has the next references of the table, and last is the last path in it. position counts
+	// the references that were taken from it, and taken sums them up.
+	queue    []tree.PageRef
+	last     string
+	position int64
+	taken    tree.Counts
+	// window has the pages that were taken and are not in done yet.
+	window []*dealtPage
+	// planReason is why the planner waits.
+	planReason string
+}
+
+// dealtPage is a page with its batch.
+type dealtPage struct {
+	// ref is the plan of the batch, and then the result.
+	ref tree.PageRef
+	// batch is nil for a page without work.
+	batch *recordpb.SyncBatch
+	// status is nil until the batch is known to exist.
+	status *recordpb.BatchStatus
+	err    *errcode.Error
+}
+
+func (p *dealtPage) open() bool { return p.batch != nil && p.batch.GetResult() == nil }
+
+// deal carries out the pages of the table, and those that planned adds. In an abortJob, it cancels
+// the open batches and creates no others. On success the table of the run is replaced with the
+// results; the caller must publish that together with the next step.
+func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *errcode.Error {
+	d := &dealer{syncWorker: w, done: pages.TableOf(w.work.GetDone())}
+	ticker := time.NewTicker(batchPoll)
+	defer ticker.Stop()
+	for {
+		if err := d.round(ctx); err != nil {
+			return err
+		}
+		if (w.run.Planned || w.job == abortJob) && len(d.window) == 0 && (w.run.DryRun || d.position == w.run.Table.Len()) {
+			if !w.run.DryRun {
+				w.run.Table, w.work.Done = d.done, nil
+			}
+			return nil
+		}
+		if len(d.window) == 0 && !w.run.DryRun && d.position < w.run.Table.Len() {
+			continue
+		}
+		select {
+		case p := <-planned:
+			if p.err != nil {
+				return p.err
+			}
+			d.adopt(&p.run)
+		case <-w.wake:
+		case <-ticker.C:
+		case <-ctx.Done():
+			return record.AsError(context.Cause(ctx))
+		}
+	}
+}
+
+// adopt takes over the progress of the plan.
+func (d *dealer) adopt(plan *tree.Run) {
+	run := &d.run
+	d.dirty = d.dirty || run.Cursor.After != plan.Cursor.After
+	run.Table, run.Cursor, run.Planned, run.Gaps, run.GapCount = plan.Table, plan.Cursor, plan.Planned, plan.Gaps, plan.GapCount
+	if d.planReason = plan.Reason; run.DryRun {
+		run.Counts = plan.Counts
+	}
+}
+
+// round collects results, names new batches, records both, and then creates the batches.
+func (d *dealer) round(ctx context.Context) *errcode.Error {
+	named := false
+	if !d.run.DryRun {
+		problem := d.poll(ctx)
+		var err *errcode.Error
+		if problem == nil {
+			named, err = d.fill(ctx)
+		}
+		if err = cmp.Or(err, d.retire(ctx), problem); err != nil {
+			d.publish(nil)
+			return err
+		}
+		d.count()
+	}
+	if !named && (!d.dirty || time.Since(d.saved) < syncCheckpoint) {
+		d.publish(nil)
+		return nil
+	}
+	if err := d.checkpoint(ctx); err != nil {
+		return err
+	}
+	if named {
+		d.wakeUp() // the next round creates the batches
+	}
+	d.tellAll(ctx, d.work.GetSpent(), message.OpDelete)
+	d.work.Spent = nil
+	return nil
+}
+
+// poll creates, asks or cancels the open batches. It returns the error of a batch that has given up.
+func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
+	open := slices.DeleteFunc(slices.Clone(d.window), func(p *dealtPage) bool { return !p.open() })
+	askInParallel(ctx, len(open), func(i int) {
+		p := open[i]
+		op, req := message.OpGet, &recordpb.Batch{}
+		switch {
+		case d.job == abortJob:
+			op = message.OpCancel
+		case p.status == nil || p.status.GetPaused():
+			op = message.OpCreate
+			if req, p.err = d.batchOf(p); p.err != nil {
+				return
+			}
+		}
+		status, err := d.ask(ctx, p.batch.GetId(), op, req)
+		if p.err = err; err == nil || err.Code == errcode.TaskNotFound {
+			p.status = status
+		}
+	})
+	for _, p := range open {
+		broken := p.err != nil && p.err.Code == errcode.Quarantined
+		switch result := p.status.GetResult(); {
+		case result != nil:
+			d.end(p, result)
+			problem = cmp.Or(problem, record.DecodeError(p.status.GetError()))
+		case d.job == abortJob && (broken || p.err != nil && p.err.Code == errcode.TaskNotFound):
+			d.end(p, pages.RefProto(p.ref))
+		case broken:
+			problem = cmp.Or(problem, p.err)
+		}
+	}
+	if d.job == abortJob {
+		return nil
+	}
+	return problem
+}
+
+func (d *dealer) end(p *dealtPage, result *recordpb.PageRef) {
+	p.batch.Result, p.ref = result, pages.RefOf(result)
+	d.work.Spent, d.dirty = append(d.work.Spent, p.batch.GetId()), true
+}
+
+// batchOf returns the request that creates the batch of a page.
+func (d *dealer) batchOf(p *dealtPage) (*recordpb.Batch, *errcode.Error) {
+	sealed, err := record.SealSync(d.specOfRun(), record.Address{Kind: record.KindBatch, ID: p.batch.GetId()}.Key(), d.cfg.Records.Sealer)
+	if err != nil {
+		return nil, record.Quarantined(p.batch.GetId(), err)
+	}
+	return &recordpb.Batch{
+		Sync: d.state.Spec.Name, Run: d.run.Number, Started: record.Timestamp(d.run.Started), Sealed: sealed,
+		Pages: d.prefix, Plan: pages.RefProto(p.ref), Deletes: d.run.Step == tree.StepDelete,
+	}, nil
+}
+
+// fill takes pages from the table while there is room, and reports whether it has named a batch.
+// It always takes the pages whose batches an earlier worker has named.
+func (d *dealer) fill(ctx context.Context) (named bool, err *errcode.Error) {
+	for d.position < d.run.Table.Len() {
+		if len(d.queue) == 0 {
+			if err := d.usePages(ctx, func() error { return d.readQueue(ctx) }); err != nil {
+				return named, err
+			}
+		}
+		known := slices.IndexFunc(d.work.GetOpen(), func(b *recordpb.SyncBatch) bool { return b.GetPage() >= d.position })
+		p := &dealtPage{ref: d.queue[0]}
+		if d.position >= d.done.Len() {
+			if known < 0 && (len(d.window) >= maxWindow || d.hasWork(p.ref) && d.job == runJob && !d.hasRoom()) {
+				break
+			}
+			isNew, err := d.assign(ctx, p, known)
+			if err != nil {
+				return named, err
+			}
+			d.window, named = append(d.window, p), named || isNew
+		}
+		d.taken.Add(d.queue[0].Counts)
+		d.queue, d.position = d.queue[1:], d.position+1
+	}
+	return named, nil
+}
+
+func (d *dealer) readQueue(ctx context.Context) error {
+	for ref, err := range d.pages.Refs(ctx, d.run.Table, pages.Query{After: d.last}) {
+		if err != nil {
+			return err
+		}
+		if d.queue, d.last = append(d.queue, ref), ref.Last; len(d.queue) >= maxWindow {
+			break
+		}
+	}
+	if len(d.queue) == 0 {
+		return errcode.Errorf(errcode.Internal, "the plan of the run ends early")
+	}
+	return nil
+}
+
+func (d *dealer) hasWork(ref tree.PageRef) bool {
+	switch d.run.Step {
+	case tree.StepRetry:
+		return ref.Counts.Done[tree.Failed].Files > 0
+	case tree.StepDelete:
+		return ref.Counts.Deletable.Files > 0
+	}
+	return ref.Counts.Pending.Files > 0
+}
+
+// load returns the number of open batches on each node and on all, and the number of nodes.
+func (d *dealer) load() (byNode map[string]int, open, nodes int) {
+	byNode = map[string]int{}
+	for _, p := range d.window {
+		if p.open() {
+			node, _ := d.cfg.Place(p.batch.GetId())
+			byNode[node]++
+			open++
+		}
+	}
+	_, nodes = d.cfg.Place("")
+	return byNode, open, nodes
+}
+
+func (d *dealer) hasRoom() bool {
+	_, open, nodes := d.load()
+	if d.state.Spec.Template.RateLimit > 0 { // each batch applies the whole limit
+		return open == 0
+	}
+	return open < batchesPerNode*nodes
+}
+
+// assign gives a page the batch that the record has for it, at or before the index known, or a new
+// batch if the page has work.
+func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew bool, err *errcode.Error) {
+	if known >= 0 && d.work.Open[known].GetPage() == d.position {
+		if p.batch = d.work.Open[known]; !p.open() {
+			p.ref = pages.RefOf(p.batch.GetResult())
+			return false, nil
+		}
+	}
+	if d.job == abortJob || !d.hasWork(p.ref) {
+		return false, nil
+	}
+	if d.run.Step == tree.StepRetry {
+		plan := p.ref
+		if err := d.usePages(ctx, func() (err error) { plan, err = d.rearm(ctx, p.ref); return err }); err != nil {
+			return false, err
+		}
+		if p.batch == nil && plan.Counts.Pending.Files == 0 {
+			return false, nil
+		}
+		p.ref = plan
+	}
+	if p.batch != nil {
+		return false, nil
+	}
+	p.batch = &recordpb.SyncBatch{Id: d.newBatchID(), Page: d.position}
+	at, _ := slices.BinarySearchFunc(d.work.Open, d.position, func(b *recordpb.SyncBatch, page int64) int { return cmp.Compare(b.GetPage(), page) })
+	d.work.Open = slices.Insert(d.work.Open, at, p.batch)
+	return true, nil
+}
+
+// rearm returns a page whose failed entries are pending again, unless the cause is their name.
+func (d *dealer) rearm(ctx context.Context, ref tree.PageRef) (tree.PageRef, error) {
+	entries, err := d.pages.Get(ctx, ref)
+	if err != nil {
+		return ref, err
+	}
+	rules, changed := d.state.Spec.Rules(d.run.Number, d.run.Started), false
+	for i, e := range entries {
+		if e.Action != tree.NoAction || e.Outcome != tree.Failed || e.Source == nil ||
+			slices.Contains([]errcode.Code{errcode.PathInvalid, errcode.PathEscape, errcode.NameCollision, errcode.DestExists}, e.Err.Code) {
+			continue
+		}
+		if again, _ := rules.Decide(e.Path, e.Source, e.Destination, &e); again.Action != tree.NoAction {
+			entries[i], changed = again, true
+		}
+	}
+	if !changed {
+		return ref, nil
+	}
+	return d.pages.Put(ctx, d.run.Number, entries)
+}
+
+// newBatchID returns an id whose shard belongs to the node with the fewest open batches of the run.
+func (d *dealer) newBatchID() (best string) {
+	byNode, _, nodes := d.load()
+	least := 0
+	for salt := range 8 * nodes {
+		id := hashID("batch", d.prefix, d.run.Number, d.run.Step, d.position, salt)
+		if node, _ := d.cfg.Place(id); best == "" || node != "" && byNode[node] < least {
+			best, least = id, byNode[node]
+		}
+	}
+	return best
+}
+
+// retire moves the finished pages at the front of the window to done.
+func (d *dealer) retire(ctx context.Context) *errcode.Error {
+	var refs []tree.PageRef
+	for len(refs) < len(d.window) && !d.window[len(refs)].open() {
+		refs = append(refs, d.window[len(refs)].ref)
+	}
+	if len(refs) == 0 {
+		return nil
+	}
+	done := d.done
+	if err := d.usePages(ctx, func() (err error) { done, err = d.pages.Append(ctx, d.run.Number, d.done, refs...); return err }); err != nil {
+		return err
+	}
+	d.done, d.window, d.work.Done = done, d.window[len(refs):], pages.TableProto(done)
+	d.work.Open = slices.DeleteFunc(d.work.Open, func(b *recordpb.SyncBatch) bool { return b.GetPage() < done.Len() })
+	return nil
+}
+
+// count sums up the finished pages, the window and the rest of the table.
+func (d *dealer) count() {
+	run := &d.run
+	run.Counts, run.InFlight, run.Reason = run.Table.Counts(), 0, ""
+	run.Counts.Subtract(d.taken)
+	run.Counts.Add(d.done.Counts())
+	working := false
+	for _, p := range d.window {
+		counts := p.ref.Counts
+		if p.open() && p.status != nil {
+			counts = pages.CountsOf(p.status.GetCounts())
+			run.InFlight += p.status.GetInFlight()
+			run.Reason, working = cmp.Or(run.Reason, p.status.GetReason()), working || p.status.GetReason() == ""
+		}
+		run.Counts.Add(counts)
+	}
+	if working || run.Reason == "" {
+		run.Reason = d.planReason
+	}
+}

@@ -1,0 +1,278 @@
+package sets
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"godwit/actors/record"
+	"godwit/internal/retry"
+	"godwit/panics"
+	"godwit/storage/backend"
+	"godwit/storage/mirror"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+const (
+	// slowPage is the time after which a page with work ends although it is not full.
+	slowPage = 700 * time.Millisecond
+	// In a cluster, the first smallPages pages end after smallPagePaths paths with work, so that a small
+	// sync uses all nodes.
+	smallPages     = 64
+	smallPagePaths = 100
+)
+
+// carryOut continues the run at its step, and returns how it has ended.
+func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
+	for {
+		if err := w.step(ctx); err != nil {
+			return &runEnd{status: tree.StatusFailed, err: err}
+		}
+		run := &w.run
+		counts := run.Counts
+		if run.DryRun {
+			counts.Deletable = counts.Done[tree.Deleted]
+		}
+		verdict, reason := tree.Deletions(w.state.Spec.MaxDelete, counts, run.Cursor.Listed, run.GapCount == 0)
+		end := &runEnd{status: tree.StatusIncomplete, index: run.Table}
+		switch {
+		case run.DryRun:
+			end.index, end.reason = w.state.Index, reason
+		case run.Step == tree.StepCopy && counts.Done[tree.Failed].Files > 0:
+			run.Step, end = tree.StepRetry, nil
+		case run.Step == tree.StepDelete, counts.Deletable.Files == 0:
+		case verdict == tree.Proceed:
+			run.Step, end = tree.StepDelete, nil
+		case verdict == tree.Held:
+			end.status, end.reason = tree.StatusHeld, reason
+		default:
+			end.reason = "nothing was deleted, because " + reason
+		}
+		if w.publish(nil); end == nil {
+			continue
+		}
+		if left := run.Counts; left.Pending.Files+left.Deletable.Files+left.Done[tree.Failed].Files+run.GapCount == 0 {
+			end.status = tree.StatusSucceeded
+		}
+		return end
+	}
+}
+
+// step carries out the current step. Afterwards the table of the run has its results.
+func (w *syncWorker) step(ctx context.Context) *errcode.Error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := w.pin(ctx); err != nil {
+		return err
+	}
+	var planned chan planProgress
+	if !w.run.Planned {
+		planned = make(chan planProgress)
+		p := &planner{syncWorker: w, spec: w.specOfRun(), run: w.run, out: planned}
+		panics.Go(ctx, func() { p.planAll(ctx) })
+	}
+	return w.deal(ctx, planned)
+}
+
+// pin fixes the revision of a source that has revisions, for the whole run.
+func (w *syncWorker) pin(ctx context.Context) *errcode.Error {
+	t := &w.state.Spec.Template
+	at := backend.Location{URL: t.Source, Headers: t.Headers, Network: t.Network, Account: t.SourceAccount, Site: t.Site, Admitted: true}
+	if t.BetweenServers() {
+		at.Headers, at.Network = t.SourceHeaders, t.SourceNetwork
+	}
+	source, _ := w.cfg.Stores.BackendsOf(t).Resolve(at) // the listing reports the error
+	pinner, pins := source.(backend.Pinner)
+	for failures := 1; pins && w.work.GetSource() == ""; failures++ {
+		url, err := pinner.Pin(ctx, at)
+		if err != nil && (!backend.AsError(err).Code.Retryable() || failures > t.Retries || retry.Wait(ctx, failures, w.cfg.Random) != nil) {
+			return backend.AsError(err)
+		}
+		w.work.Source = url
+	}
+	return nil
+}
+
+// specOfRun returns the settings with the source at its pinned revision.
+func (w *syncWorker) specOfRun() *tree.Spec {
+	spec := w.state.Spec
+	if pinned := w.work.GetSource(); pinned != "" {
+		spec.Template.Source = pinned
+	}
+	return &spec
+}
+
+// abort stops the batches of a run and returns its end. The index keeps what the run has finished,
+// and the earlier entries of the paths that it has not reached.
+func (w *syncWorker) abort(ctx context.Context) *runEnd {
+	end := &runEnd{status: tree.Status(w.work.GetEnding()), index: w.state.Index}
+	err := w.deal(ctx, nil)
+	if err == nil && !w.run.DryRun {
+		err = w.usePages(ctx, func() error {
+			index, err := w.withRestOfIndex(ctx)
+			if err == nil {
+				end.index = index
+			}
+			return err
+		})
+	}
+	w.warn(ctx, "the progress of an unfinished run is lost", err)
+	w.publish(nil)
+	return end
+}
+
+func (w *syncWorker) withRestOfIndex(ctx context.Context) (tree.Table, error) {
+	if w.run.Planned {
+		return w.run.Table, nil
+	}
+	var rest []tree.PageRef
+	for ref, err := range w.pages.Refs(ctx, w.state.Index, pages.Query{After: w.run.Cursor.After}) {
+		if err == nil && len(rest) == 0 && w.run.Cursor.After != "" {
+			var entries []tree.Entry
+			if entries, err = w.pages.Get(ctx, ref); err == nil {
+				entries = slices.DeleteFunc(entries, func(e tree.Entry) bool { return e.Path <= w.run.Cursor.After })
+				ref, err = w.pages.Put(ctx, w.run.Number, entries)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		rest = append(rest, ref)
+	}
+	return w.pages.Append(ctx, w.run.Number, w.run.Table, rest...)
+}
+
+// planner plans a run in a goroutine of its own. Of the worker it uses only what does not change.
+type planner struct {
+	*syncWorker
+	spec *tree.Spec
+	// run has the plan so far: its cursor, table and gaps.
+	run tree.Run
+	out chan<- planProgress
+	// lastCut is when the previous page ended, and paths counts the paths since it got work.
+	lastCut time.Time
+	paths   int
+}
+
+// planProgress is a plan whose pages are stored, or the error that has ended it.
+type planProgress struct {
+	run tree.Run
+	err *errcode.Error
+}
+
+func (p *planner) send(ctx context.Context, err *errcode.Error) {
+	run := p.run
+	run.Gaps = slices.Clone(run.Gaps)
+	select {
+	case p.out <- planProgress{run, err}:
+	case <-ctx.Done():
+	}
+}
+
+// planAll plans to the end. After a temporary error it resumes at the cursor.
+func (p *planner) planAll(ctx context.Context) {
+	for failures := 1; ; failures++ {
+		before := p.run.Cursor.After
+		err := p.plan(ctx)
+		if p.run.Cursor.After != before {
+			failures = 1
+		}
+		if err == nil || !err.Code.Retryable() || failures > p.spec.Template.Retries {
+			p.run.Planned, p.run.Reason = err == nil && ctx.Err() == nil, ""
+			p.send(ctx, err)
+			return
+		}
+		p.run.Reason = "the listing will be retried: " + err.Error()
+		if p.send(ctx, nil); retry.Wait(ctx, failures, p.cfg.Random) != nil {
+			return
+		}
+	}
+}
+
+func (p *planner) plan(ctx context.Context) *errcode.Error {
+	rules, after := p.spec.Rules(p.run.Number, p.run.Started), p.run.Cursor.After
+	m, err := mirror.New(p.cfg.Stores.BackendsOf(&p.spec.Template), p.spec, rules)
+	if err != nil {
+		return record.AsError(err)
+	}
+	lost := func(err error) {
+		p.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
+	}
+	p.lastCut = time.Now()
+	for page, err := range tree.Plan(rules, tree.Input{
+		Source: m.ListSource(ctx, after), Destination: m.ListDestination(ctx, after),
+		Index: p.pages.Index(ctx, p.state.Index, after, lost), From: p.run.Cursor, Due: p.due,
+	}) {
+		if ctx.Err() != nil { // the listings have ended early
+			return record.AsError(context.Cause(ctx))
+		}
+		if err != nil {
+			return record.AsError(err)
+		}
+		if err := p.store(ctx, page); err != nil {
+			return err
+		}
+		p.send(ctx, nil)
+		p.lastCut, p.paths = time.Now(), 0
+	}
+	return nil
+}
+
+func (p *planner) due() bool {
+	p.paths++
+	if _, nodes := p.cfg.Place(""); nodes > 1 && p.paths >= smallPagePaths && p.run.Table.Len() < smallPages {
+		return true
+	}
+	return time.Since(p.lastCut) >= slowPage*time.Duration(1+min(p.run.Table.Len(), 10))
+}
+
+// store stores a page and moves the cursor past it.
+func (p *planner) store(ctx context.Context, page *tree.Page) *errcode.Error {
+	for _, g := range page.Gaps {
+		missing := !g.AtDestination && page.Next.Listed.Source == 0
+		if g.Folder == "" && (missing || mirror.StopsRun(g.Err)) {
+			return g.Err
+		}
+	}
+	counts := p.run.Counts
+	if p.run.DryRun {
+		counts.Add(predict(page.Entries, p.run.Number))
+	}
+	table := p.run.Table
+	if err := p.usePages(ctx, func() error {
+		ref, err := p.pages.Put(ctx, p.run.Number, page.Entries)
+		if err == nil {
+			table, err = p.pages.Append(ctx, p.run.Number, p.run.Table, ref)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	p.run.Table, p.run.Cursor, p.run.Counts, p.run.Reason = table, page.Next, counts, ""
+	for _, g := range page.Gaps {
+		if slices.ContainsFunc(p.run.Gaps, func(o tree.Gap) bool { return o.Folder == g.Folder && o.AtDestination == g.AtDestination }) {
+			continue
+		}
+		if p.run.GapCount++; len(p.run.Gaps) < tree.MaxGaps {
+			p.run.Gaps = append(p.run.Gaps, g)
+		}
+	}
+	return nil
+}
+
+// predict counts entries as if their actions had succeeded. A dry run reads no content, so a file
+// whose version differs counts as changed.
+func predict(entries []tree.Entry, run int64) (counts tree.Counts) {
+	for i := range entries {
+		e := &entries[i]
+		if e.Action == tree.Verify && (e.Synced == nil || !e.Synced.Source.Same(e.Source) || !e.Synced.Destination.Same(e.Destination)) {
+			e.Outcome = tree.Changed
+		}
+		done := *e
+		done.Action = tree.NoAction
+		counts.Count(&done, run)
+	}
+	return counts
+}

@@ -1,0 +1,190 @@
+package actors
+
+import (
+	"context"
+	"iter"
+
+	"godwit/actors/internal/message"
+	"godwit/actors/record"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage/mirror"
+	"godwit/storage/pages"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// Syncs is the door to the syncs of all nodes. It is safe for concurrent use. The states that it
+// returns contain secrets, and its errors are *errcode.Error.
+type Syncs struct {
+	router   *router
+	requests *setRequests
+}
+
+// Syncs returns the door to the syncs.
+func (s *System) Syncs() Syncs { return Syncs{s.router, s.setRequests} }
+
+// place returns the node that has an id, "" if none has, and the number of nodes that take work.
+func (rt *router) place(id string) (node string, nodes int) {
+	if r := rt.routes.Load(); r != nil {
+		for i := range r.topology.Members {
+			if r.topology.Members[i].Serves() {
+				nodes++
+			}
+		}
+	}
+	m, _ := rt.owner(id)
+	return m.Name, max(nodes, 1)
+}
+
+// Create records a normalized sync. A sync of that name must have the same settings, unless replace
+// is set. With run, Create starts a run or resumes the active one.
+func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error) {
+	cfg, own := &s.router.cfg, *spec
+	if err := s.check(ctx, spec); err != nil {
+		return nil, err
+	}
+	own.Template.Site = cfg.stores().For(ctx).SiteOf(&own.Template)
+	sealed, err := record.SealSync(&own, record.Address{Kind: record.KindSync, ID: own.Name}.Key(), cfg.Sealer)
+	if err != nil {
+		return nil, record.AsError(err)
+	}
+	return s.requests.AskSync(ctx, own.Name, message.OpCreate, &recordpb.SyncCall{Sealed: sealed, Replace: replace, Run: run})
+}
+
+// check applies the access rules, and refuses a second sync that deletes in the same place.
+func (s Syncs) check(ctx context.Context, spec *tree.Spec) error {
+	access := s.router.cfg.Access
+	if spec.CompletionGroup != "" {
+		return errcode.Invalid(errcode.Field, "completionGroup", "a sync cannot be a member of a completion group; give it a webhook or a command of its own")
+	}
+	file, err := spec.File("x", &tree.Entry{Path: "x"})
+	if err != nil {
+		return err
+	}
+	if err := access.Check(&file); err != nil {
+		return err
+	}
+	if err := access.CheckTask(spec.Task); err != nil {
+		return err
+	}
+	if spec.BackupDir != "" {
+		if err := access.CheckURL(spec.BackupDir); err != nil {
+			return err
+		}
+	}
+	for after, more := "", spec.Delete != "" && !spec.DryRun; more; {
+		page, hasMore, err := s.List(ctx, after, 100)
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, other := range page {
+			if o := &other.Spec; o.Name != spec.Name && o.Delete != "" && !o.DryRun && spec.SharesDestination(o) {
+				return errcode.Errorf(errcode.State, "sync %s deletes at this destination too; remove that sync, or leave out --delete", o.Name)
+			}
+		}
+		after, more = page[len(page)-1].Spec.Name, hasMore
+	}
+	return nil
+}
+
+func (s Syncs) ask(ctx context.Context, name, op string) (*tree.State, error) {
+	return s.requests.AskSync(ctx, name, op, &recordpb.SyncCall{})
+}
+
+// Get returns the current state of a sync.
+func (s Syncs) Get(ctx context.Context, name string) (*tree.State, error) {
+	return s.ask(ctx, name, message.OpGet)
+}
+
+// List returns the first syncs after a name, and whether there are more.
+func (s Syncs) List(ctx context.Context, after string, limit int) ([]*tree.State, bool, error) {
+	return s.requests.ListSyncs(ctx, after, limit, s.Get)
+}
+
+// Run starts a run, or resumes the active one.
+func (s Syncs) Run(ctx context.Context, name string, dryRun bool) (*tree.State, error) {
+	return s.requests.AskSync(ctx, name, message.OpRun, &recordpb.SyncCall{DryRun: dryRun})
+}
+
+// Pause stops the active run and the schedule until Resume.
+func (s Syncs) Pause(ctx context.Context, name string) (*tree.State, error) {
+	return s.ask(ctx, name, message.OpPause)
+}
+
+// Resume ends a pause.
+func (s Syncs) Resume(ctx context.Context, name string) (*tree.State, error) {
+	return s.ask(ctx, name, message.OpResume)
+}
+
+// Cancel ends the active run and drops a queued run.
+func (s Syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
+	return s.ask(ctx, name, message.OpCancel)
+}
+
+// Approve carries out the deletions that the last run has held.
+func (s Syncs) Approve(ctx context.Context, name string) (*tree.State, error) {
+	return s.ask(ctx, name, message.OpApprove)
+}
+
+// Delete removes a sync with its index. The files at the destination stay.
+func (s Syncs) Delete(ctx context.Context, name string) error {
+	_, err := s.ask(ctx, name, message.OpDelete)
+	return err
+}
+
+func (s Syncs) pagesOf(state *tree.State) *pages.Store {
+	return pages.Open(s.router.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
+}
+
+// entries yields what read yields for the state of a sync whose last run has ended.
+func (s Syncs) entries(ctx context.Context, name string, read func(*tree.State) (iter.Seq2[[]tree.Entry, error], error)) iter.Seq2[[]tree.Entry, error] {
+	return func(yield func([]tree.Entry, error) bool) {
+		state, err := s.Get(ctx, name)
+		if err == nil && (state.Last() == nil || state.Active() != nil) {
+			err = errcode.Errorf(errcode.State, "sync %s has no run that has ended, or a run is in progress; see 'godwit sync show %[1]s'", name)
+		}
+		var all iter.Seq2[[]tree.Entry, error]
+		if err == nil {
+			all, err = read(state)
+		}
+		if err != nil {
+			yield(nil, record.AsError(err))
+			return
+		}
+		for page, err := range all {
+			if err != nil {
+				yield(nil, record.AsError(err))
+				return
+			}
+			if !yield(page, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Report yields the entries of the last run that have one of the outcomes, or all entries.
+func (s Syncs) Report(ctx context.Context, name string, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
+	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
+		run := state.Last()
+		return s.pagesOf(state).Report(ctx, run.Number, run.Table, run.Gaps, only), nil
+	})
+}
+
+// Verify compares the destination with the index; with content, by reading the files.
+func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error] {
+	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
+		spec, run := &state.Spec, state.Last()
+		m, err := mirror.New(s.router.cfg.stores().For(ctx).Backends, spec, spec.Rules(run.Number, run.Started))
+		if err != nil {
+			return nil, err
+		}
+		return s.pagesOf(state).Verify(ctx, state.Index, &spec.Filter, m, content), nil
+	})
+}
+
+// Failures groups the failures of the last run by code.
+func (s Syncs) Failures(ctx context.Context, state *tree.State) ([]tree.Failure, error) {
+	run := state.Last()
+	return s.pagesOf(state).Failures(ctx, run.Number, run.Table, run.Gaps)
+}
