@@ -11,7 +11,6 @@ package mirror
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -81,16 +80,6 @@ func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirro
 		}
 	}
 	return m, nil
-}
-
-// Pin returns the URL of the source at the commit that is current now, or "" if the source has no
-// commits. A run reads that URL in place of the source, so that a branch may move meanwhile.
-func (m *Mirror) Pin(ctx context.Context) (string, error) {
-	pinner, ok := m.source.Backend.(backend.Pinner)
-	if !ok {
-		return "", nil
-	}
-	return pinner.Pin(ctx, m.source.folder)
 }
 
 func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {
