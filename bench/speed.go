@@ -39,6 +39,8 @@ type row struct {
 	server string
 	// target is where S3 results go; nil means disk.
 	target func(s *stage) *s3Target
+	// origin is the S3 server that has the files of a batch; nil means that base serves them.
+	origin func(s *stage) *s3Target
 }
 
 // rows are those of the speed scenario, in the order of the report.
@@ -84,7 +86,7 @@ func rows() []row {
 			name: "put", title: "One file sent with PUT to a server that discards", size: 2 * gib, tools: putTools, base: plain,
 			target: func(s *stage) *s3Target { return s.discard },
 		},
-	}, fileServerRows()...)
+	}, append(fileServerRows(), syncRows()...)...)
 }
 
 func rowNames() []string {
@@ -150,7 +152,7 @@ type result struct {
 // run measures every tool in every round. The order is turned by one each
 // round, so that no tool always follows the same other.
 func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
-	if r.target != nil && r.target(s) == nil {
+	if r.target != nil && r.target(s) == nil || r.origin != nil && r.origin(s) == nil {
 		return []*result{{tool: "all", missing: "versitygw"}}, nil
 	}
 	if r.base(s) == "" {
@@ -161,6 +163,12 @@ func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(template.source) //nolint:errcheck // the work folder goes in the end
+	if r.origin != nil {
+		template.target = r.origin(s)
+		if err := r.upload(ctx, s, template); err != nil {
+			return nil, err
+		}
+	}
 	var tools []tool
 	var results []*result
 	for _, t := range r.tools() {
@@ -243,7 +251,7 @@ func (r row) once(ctx context.Context, o options, s *stage, t tool, j job) (samp
 	}
 	took.relayed = s.distant.sent.Load()
 	switch {
-	case j.target != nil:
+	case r.target != nil:
 		err = j.target.check(ctx, j.key, j.content)
 	case r.count > 0:
 		err = eachSmall(j.out, r.count, r.size, holds)

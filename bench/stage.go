@@ -90,7 +90,7 @@ func (s *stage) startServers(ctx context.Context, o options) (err error) {
 		}
 		s.closers = append(s.closers, s.discard.stop)
 	}
-	if program := s.programs["versitygw"]; program != "" && wants(o.rows, "s3-versity", true) {
+	if program := s.programs["versitygw"]; program != "" && (wants(o.rows, "s3-versity", true) || wants(o.rows, "sync", true)) {
 		if s.versity, err = startVersity(ctx, program, s.path("versity"), s.path("logs")); err != nil {
 			return err
 		}

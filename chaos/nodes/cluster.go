@@ -164,6 +164,9 @@ func (c *Cluster) Close() {
 	}
 }
 
+// Files is the file root of all nodes.
+func (c *Cluster) Files() string { return Files(c.opts.Folder) }
+
 // Logf tells progress.
 func (c *Cluster) Logf(format string, args ...any) { c.opts.Logf(format, args...) }
 

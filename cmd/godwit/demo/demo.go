@@ -65,7 +65,7 @@ most of the downloads is killed with kill -9 half-way; the others take them over
 and go on where it was, while their own downloads go on undisturbed. Then every
 file is compared with its origin, and what had to be fetched twice is counted.
 The downloads are one completion group: when all have ended, a webhook is called,
-once, here.
+once, here. Meanwhile the nodes sync a folder, which is compared too.
 
 With --ui the same can be watched in a browser. It then takes half a minute, and the
 nodes that are left run until you press Ctrl-C.

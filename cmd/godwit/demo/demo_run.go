@@ -36,6 +36,7 @@ type demoRun struct {
 	killedAt time.Time
 	percent  int64
 	group    *pb.CompletionGroup
+	synced   folderResult
 	// page is the node whose web page is open, nil for none.
 	page *process
 }
@@ -60,7 +61,11 @@ func (p *demoRun) execute(ctx context.Context) error {
 	if err := p.start(ctx); err != nil {
 		return err
 	}
-	p.notef("Nodes: %s.\nTo download: %s of %s.", p.nodeTitles(), terminal.Counted(p.transfers, "file", "files"), terminal.Bytes(p.size))
+	p.notef("Nodes: %s.\nTo download: %s of %s. To sync: a folder of %d files.",
+		p.nodeTitles(), terminal.Counted(p.transfers, "file", "files"), terminal.Bytes(p.size), folderFiles)
+	if err := p.startSync(ctx); err != nil {
+		return err
+	}
 	if err := p.submit(ctx); err != nil {
 		return err
 	}
@@ -78,7 +83,10 @@ func (p *demoRun) execute(ctx context.Context) error {
 	if err := p.follow(ctx, func() bool { return false }); err != nil {
 		return err
 	}
-	var err error
+	err := p.awaitSync(ctx)
+	if err != nil {
+		return err
+	}
 	p.group, err = p.api.WaitCompletionGroup(ctx, groupID, nil)
 	return err
 }

@@ -18,6 +18,8 @@ type outcome struct {
 	Nodes      int      `json:"nodes"`
 	KilledNode string   `json:"killedNode"`
 	Transfers  []result `json:"transfers"`
+	// Sync is the folder that was synced meanwhile.
+	Sync folderResult `json:"sync"`
 	// TakeoverSeconds is from the kill until the last of the interrupted
 	// transfers had an owner again.
 	TakeoverSeconds float64 `json:"takeoverSeconds"`
@@ -44,7 +46,7 @@ type result struct {
 
 // report checks the demo's downloads against what godwit promises.
 func (p *demoRun) report() outcome {
-	r := outcome{Nodes: p.nodes, KilledNode: p.killed}
+	r := outcome{Nodes: p.nodes, KilledNode: p.killed, Sync: p.synced}
 	p.server.runs.Range(func(any, any) bool { r.TaskRuns++; return true })
 	expect := func(held bool, format string, args ...any) {
 		if !held {
@@ -73,6 +75,7 @@ func (p *demoRun) report() outcome {
 	expect(interrupted, "no transfer was interrupted by the kill")
 	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "the completion group ended as %s", p.group.GetStatus())
 	expect(r.TaskRuns == 1, "the group's task ran %s", terminal.Counted(r.TaskRuns, "time", "times"))
+	expect(r.Sync.Status == "COMPLETED" && r.Sync.EqualFiles == folderFiles, "the sync ended as %s with %d of %d files", r.Sync.Status, r.Sync.EqualFiles, folderFiles)
 	r.OK = len(r.Problems) == 0
 	return r
 }
@@ -124,7 +127,8 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 Its %s went on %.1f s later, from what was safely stored:
 %s of %s had to be fetched twice (%.1f%%).
 When all had ended, the group's task ran once: a signed webhook.
+Meanwhile a folder of %d files was synced.
 `, p.killed, p.percent, terminal.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
-		terminal.Bytes(refetched), terminal.Bytes(all), 100*float64(refetched)/float64(all))
+		terminal.Bytes(refetched), terminal.Bytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
 	fmt.Fprintln(w, paint(terminal.Green, "All files are equal to the origin's."))
 }

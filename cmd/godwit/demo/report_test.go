@@ -21,6 +21,7 @@ func finishedDemo(t *testing.T) *demoRun {
 		folder:  t.TempDir(), killed: "n1", killedAt: time.Now(), percent: 43,
 		group:  &pb.CompletionGroup{Status: pb.CompletionGroup_DONE, Task: &pb.TaskSummary{Id: "t1"}},
 		server: &origin{},
+		synced: folderResult{Status: "COMPLETED", Files: folderFiles, EqualFiles: folderFiles},
 	}
 	p.server.runs.Store("t1", true)
 	made := func(id, name string) *download {
@@ -38,9 +39,10 @@ func finishedDemo(t *testing.T) *demoRun {
 
 func TestDemoPromises(t *testing.T) {
 	for want, change := range map[string]func(p *demoRun, killed, other *download){
-		"":                                     func(*demoRun, *download, *download) {},
-		"file-1.bin: it ended as FAILED":       func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
-		"file-1.bin: it began again at byte 0": func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
+		"": func(*demoRun, *download, *download) {},
+		"the sync ended as COMPLETED with 99 of 100 files":             func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
+		"file-1.bin: it ended as FAILED":                               func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
+		"file-1.bin: it began again at byte 0":                         func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
 		"file-1.bin: 19.0 MiB were fetched twice, of at most 18.0 MiB": func(_ *demoRun, d, _ *download) { d.sent.Add(17 * mebibyte) },
 		"file-1.bin: it had 1 owner":                                   func(_ *demoRun, d, _ *download) { d.owners = d.owners[:1] },
 		"no transfer was interrupted":                                  func(_ *demoRun, d, _ *download) { d.orphaned = false },
@@ -77,7 +79,7 @@ func TestDemoReport(t *testing.T) {
 	want := `{"ok":true,"nodes":3,"killedNode":"n1","transfers":[` +
 		`{"id":"demo-1","status":"COMPLETED","sha256Match":true,"restarts":0,"epochs":2,"refetchedBytes":2097152},` +
 		`{"id":"demo-2","status":"COMPLETED","sha256Match":true,"restarts":0,"epochs":1,"refetchedBytes":0}],` +
-		`"takeoverSeconds":1.235,"taskRuns":1}`
+		`"sync":{"status":"COMPLETED","files":100,"equalFiles":100},"takeoverSeconds":1.235,"taskRuns":1}`
 	if err != nil || string(doc) != want {
 		t.Errorf("got  %s, %v\nwant %s", doc, err, want)
 	}
@@ -91,6 +93,7 @@ n1 was killed with kill -9 when 43% of all bytes had arrived.
 Its 1 download went on 1.2 s later, from what was safely stored:
 2.0 MiB of 128.0 MiB had to be fetched twice (1.6%).
 When all had ended, the group's task ran once: a signed webhook.
+Meanwhile a folder of 100 files was synced.
 All files are equal to the origin's.
 `
 	if text.String() != want {
