@@ -63,6 +63,8 @@ type Config struct {
 	Resolver job.Resolver
 	Meter    Meter
 	Logger   *slog.Logger
+	// SyncMeter may be nil.
+	SyncMeter sets.SyncMeter
 	// Tracer creates spans for the work on transfers; nil for none. Its provider must use
 	// [godwit/actors/tracing.IDs].
 	Tracer trace.Tracer
@@ -166,6 +168,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Meter == nil {
 		c.Meter = nopMeter{}
+	}
+	if c.SyncMeter == nil {
+		c.SyncMeter = nopMeter{}
 	}
 	if c.Slots <= 0 {
 		c.Slots = defaultSlots

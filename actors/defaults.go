@@ -5,6 +5,7 @@ import (
 
 	"godwit/actors/internal/job"
 	"godwit/transfer/request"
+	"godwit/transfer/tree"
 )
 
 // Defaults for missing parts of a Config.
@@ -24,3 +25,5 @@ func (nopMeter) StateWrite(string, string, time.Duration) {}
 func (nopMeter) Waited(request.Priority, time.Duration)   {}
 func (nopMeter) Ended(job.End)                            {}
 func (nopMeter) Transfers(string, string, int)            {}
+func (nopMeter) SyncEnded(tree.Status)                    {}
+func (nopMeter) SyncDeadline(string, time.Time)           {}

@@ -95,7 +95,7 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 			Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random, Reached: cfg.Reached,
 			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
 			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry, Warm: warmEngine{s},
-			OnDemand: cfg.OnDemand, Stores: cfg.stores(), Pages: cfg.Pages, Place: s.place,
+			OnDemand: cfg.OnDemand, Stores: cfg.stores(), Pages: cfg.Pages, SyncMeter: cfg.SyncMeter, Place: s.place,
 		},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,
 	}

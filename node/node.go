@@ -323,7 +323,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	cfg := actors.Config{
 		Node: n.cfg.Name, Incarnation: ulid.Make().String(), Version: n.cfg.Version,
 		Records: records, Pages: n.state.Pages(records), RemoteRecords: n.state.Dir == "", Backends: n.backends, Buffers: n.buffers, Resolver: n.webhooks,
-		Sealer: n.sealer, Meter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
+		Sealer: n.sealer, Meter: n.metrics, SyncMeter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
 		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}

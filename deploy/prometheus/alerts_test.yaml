@@ -122,6 +122,7 @@ tests:
       - {series: 'godwit_task_deliveries_total{job="godwit",instance="n1",result="ok"}', values: "0x180"}
       - {series: 'godwit_build_info{job="godwit",instance="n1",version="v1"}', values: "1x180"}
       - {series: 'godwit_build_info{job="godwit",instance="n2",version="v2"}', values: "1x180"}
+      - {series: 'godwit_syncs_overdue{job="godwit",instance="n1"}', values: "0x150 1x30"}
       - {series: 'process_open_fds{job="godwit",instance="n1"}', values: "900x180"}
       - {series: 'process_max_fds{job="godwit",instance="n1"}', values: "1024x180"}
       - {series: 'godwit_disk_free_bytes{job="godwit",instance="n1",folder="/data"}', values: "200e9-1e9x180"}
@@ -137,5 +138,6 @@ tests:
           - {labels: '{alertname="GodwitRefetches"}', value: 1}
           - {labels: '{alertname="GodwitGroupsFail"}', value: 1}
           - {labels: '{alertname="GodwitDeliveriesFail"}', value: 1}
+          - {labels: '{alertname="GodwitSyncOverdue"}', value: 1}
           - {labels: '{alertname="GodwitVersionsDiffer"}', value: 1}
           - {labels: '{alertname="GodwitFilesRunOut"}', value: 1}

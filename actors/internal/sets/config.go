@@ -16,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
 )
 
 // Config is the configuration that the groups and tasks of a node share.
@@ -51,7 +52,8 @@ type Config struct {
 	// Place returns the node that has an id, "" if none has, and the number of nodes that take work.
 	Place func(id string) (node string, nodes int)
 	// Batches has what only batches need.
-	Batches *Batches
+	Batches   *Batches
+	SyncMeter SyncMeter
 }
 
 // Cluster sends requests to transfers, groups and tasks on all nodes.
@@ -66,6 +68,15 @@ type Cluster interface {
 type Meter interface {
 	GroupTrigger(result string)
 	TaskDelivery(result string)
+}
+
+// SyncMeter measures the syncs of a node. Implementations must be safe for concurrent use and must
+// not block.
+type SyncMeter interface {
+	// SyncEnded counts a run.
+	SyncEnded(status tree.Status)
+	// SyncDeadline sets the time after which a sync is overdue; zero for never.
+	SyncDeadline(name string, deadline time.Time)
 }
 
 // Start has the arguments for the actor of a group or task.

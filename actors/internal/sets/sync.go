@@ -1,6 +1,7 @@
 package sets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -86,6 +87,7 @@ func (l *syncLogic) load(ctx actor.Context, body []byte) (err error) {
 	proto.Merge(l.work, b.GetWork())
 	l.held = l.cfg.OnDemand && l.rec.Envelope.GetOwner().GetIncarnation() != l.cfg.Self.Incarnation
 	l.parked = l.held // the batches of an earlier process are held too
+	l.state.Queued = l.state.Queued && !l.held
 	l.Queue(syncAdvance{})
 	return nil
 }
@@ -110,6 +112,18 @@ func (l *syncLogic) nextRun() time.Time {
 		return time.Time{}
 	}
 	return l.state.NextRun
+}
+
+// deadline returns when the sync has been due twice since its last success, zero if it runs only on request.
+func (l *syncLogic) deadline() time.Time {
+	if l.nextRun().IsZero() || l.work.GetRemoving() {
+		return time.Time{}
+	}
+	at := cmp.Or(l.state.LastSuccess, l.state.Created)
+	for range 2 {
+		at = schedule.Next(l.state.Spec.Every, l.state.Spec.Cron, at, at.Local())
+	}
+	return at
 }
 
 func (l *syncLogic) stopped(ctx actor.Context) {
@@ -239,6 +253,8 @@ func (l *syncLogic) create(call *recordpb.SyncCall) *errcode.Error {
 		return l.refuse(errcode.IDConflict, "a sync with this name has other settings")
 	case !spec.SameEnds(&l.state.Spec):
 		return l.refuse(errcode.IDConflict, "a sync with this name has another source or destination; remove it, or choose another name")
+	case spec.DryRun && !l.state.Spec.DryRun && l.state.Active() != nil && l.work.GetEnding() == "":
+		return l.refuse(errcode.State, "a dry run needs the last run to have ended; let that run finish, or stop it: godwit sync cancel "+l.At.ID)
 	case !sameWork(spec, &l.state.Spec):
 		l.cancel()
 		if last := l.state.Last(); last != nil && last.Status == tree.StatusHeld {
@@ -355,6 +371,7 @@ func (l *syncLogic) advance(ctx actor.Context) {
 		l.Queue(syncAdvance{})
 		return
 	}
+	l.cfg.SyncMeter.SyncDeadline(l.At.ID, l.deadline())
 	if l.checkSchedule(ctx) || l.startQueued() {
 		l.Queue(save{}, syncAdvance{})
 		return
@@ -427,7 +444,9 @@ func (l *syncLogic) onJobEnded(end *runEnd) {
 	case job == parkJob:
 		l.parked = true
 	case job == wrapUpJob:
-		l.work.Announce, l.work.Spent = false, nil
+		if l.work.Announce, l.work.Spent = false, nil; !run.DryRun {
+			l.cfg.SyncMeter.SyncEnded(run.Status)
+		}
 		l.cfg.Logger.Info("sync ended", slog.String("sync", l.At.ID), slog.Int64("run", run.Number), slog.String("status", string(run.Status)))
 	case job == runJob && end.status == tree.StatusFailed:
 		if l.work.GetEnding() == "" {

@@ -349,8 +349,12 @@ func (d *dealer) count() {
 	run.Counts.Subtract(d.taken)
 	run.Counts.Add(d.done.Counts())
 	working := false
+	var unreached *errcode.Error
 	for _, p := range d.window {
 		counts := p.ref.Counts
+		if p.open() && p.err != nil {
+			unreached = p.err
+		}
 		if p.open() && p.status != nil {
 			counts = pages.CountsOf(p.status.GetCounts())
 			run.InFlight += p.status.GetInFlight()
@@ -360,5 +364,8 @@ func (d *dealer) count() {
 	}
 	if working || run.Reason == "" {
 		run.Reason = d.planReason
+	}
+	if unreached != nil && unreached.Code != errcode.TaskNotFound {
+		run.Reason = "a batch is not reachable (a node of an earlier version must be upgraded or drained): " + unreached.Message
 	}
 }

@@ -213,6 +213,9 @@ func (s *shard) superviseEntity(sup actor.Supervisor, child *actor.PID, reason a
 func (s *shard) stopEntities(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})
+		if r.at.Kind == record.KindSync {
+			s.cfg.Sets.SyncMeter.SyncDeadline(r.at.ID, time.Time{}) // the next owner reports it
+		}
 		if r.pid != nil && !r.stopping {
 			r.poison(ctx)
 		}

@@ -169,6 +169,15 @@ groups:
           description: "More deliveries failed than arrived. They are repeated, and dead letters in the end."
           runbook: docs/operations.md#godwitdeliveriesfail
 
+      - alert: GodwitSyncOverdue
+        expr: sum by (job) (godwit_syncs_overdue) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} scheduled syncs have not succeeded in time"
+          description: "They were due twice since their last success."
+          runbook: docs/operations.md#godwitsyncoverdue
+
       - alert: GodwitVersionsDiffer
         expr: count by (job) (count by (job, version) (godwit_build_info)) > 1
         for: 2h

@@ -1,0 +1,388 @@
+package actors_test
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/storage"
+	"godwit/storage/storagetest"
+	"godwit/transfer/errcode"
+	"godwit/transfer/tree"
+)
+
+// startSync creates the sync of the fixture, or finds it, and starts or resumes a run.
+func (f *batchFixture) startSync(sys *actors.System) (*tree.State, error) {
+	ctx, cancel := context.WithTimeout(f.Context(), 15*time.Second)
+	defer cancel()
+	spec := f.settings
+	return sys.Syncs().Create(ctx, &spec, true, true)
+}
+
+func (f *batchFixture) mustSync(state *tree.State, err error) *tree.State {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+	return state
+}
+
+// awaitRun waits until the last run has ended with a status.
+func (f *batchFixture) awaitRun(sys *actors.System, want tree.Status) *tree.Run {
+	f.Helper()
+	for end := time.Now().Add(10 * time.Minute); ; settle(time.Second) {
+		state := f.mustSync(sys.Syncs().Get(f.Context(), "s"))
+		run := state.Last()
+		if run != nil && run.Status.Ended() && !state.Queued || time.Now().After(end) {
+			if run == nil || run.Status != want {
+				f.Fatalf("the run is %+v, want %s", run, want)
+			}
+			return run
+		}
+	}
+}
+
+func (f *batchFixture) runSync(sys *actors.System, want tree.Status) *tree.Run {
+	f.Helper()
+	f.mustSync(f.startSync(sys))
+	return f.awaitRun(sys, want)
+}
+
+func (f *batchFixture) wantEqualFolders() {
+	f.Helper()
+	from, _ := os.ReadDir(f.from)
+	if to, _ := os.ReadDir(f.to); len(from) != len(to) {
+		f.Fatalf("the source has %v, the destination %v", from, to)
+	}
+	for _, file := range from {
+		want, _ := os.ReadFile(filepath.Join(f.from, file.Name()))
+		if got, err := os.ReadFile(filepath.Join(f.to, file.Name())); err != nil || !bytes.Equal(got, want) {
+			f.Fatalf("%s differs: %v", file.Name(), err)
+		}
+	}
+}
+
+// wantNoTrace deletes the sync, and checks that no record and no page is left.
+func (f *batchFixture) wantNoTrace(sys *actors.System) {
+	f.Helper()
+	if err := sys.Syncs().Delete(f.Context(), "s"); err != nil {
+		f.Fatal(err)
+	}
+	settle(time.Minute)
+	for _, prefix := range []string{"shards/", "pages/"} {
+		if keys, err := f.records.List(f.Context(), prefix, "", 10); err != nil || len(keys) > 0 {
+			f.Errorf("left: %v, %v", keys, err)
+		}
+	}
+}
+
+// The node is killed during each write in turn, which has or has not taken effect.
+func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
+	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
+		inBubble(t, 1, func(b *bubble) {
+			f, writes, reached := newBatchFixture(b, 0), 0, atomic.Bool{}
+			b.hook = func(c storagetest.Call) storagetest.Fault {
+				if reached.Load() {
+					return storagetest.Fault{Delay: time.Hour}
+				}
+				if isBatchWrite(c) {
+					if writes++; writes > n/2 {
+						b.Logf("crash %d at %s %s", n, c.Op, c.Name)
+						reached.Store(true)
+						return storagetest.Fault{Kind: storage.ErrUnknown, Executed: n%2 == 1}
+					}
+				}
+				return storagetest.Fault{}
+			}
+			f.write(f.from, "f", 2, 10)
+			f.write(f.to, "extra", 1, 10)
+			sys := b.node()
+			_, _ = f.startSync(sys)
+			settle(5 * time.Second)
+			crashed = reached.Load()
+			sys.Abandon()
+			b.hook = nil
+			sys = b.node()
+			if _, err := sys.Syncs().Get(b.Context(), "s"); err != nil {
+				f.mustSync(f.startSync(sys))
+			}
+			run := f.awaitRun(sys, tree.StatusSucceeded)
+			if done := run.Counts.Done; run.Number != 1 || done[tree.New].Files != 2 || done[tree.Deleted].Files != 1 {
+				b.Errorf("run %d has the counts %+v", run.Number, run.Counts)
+			}
+			f.wantEqualFolders()
+			f.wantNoTrace(sys)
+		})
+	}
+}
+
+func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		f.write(f.to, "extra", 3, 10)
+		sys := b.node()
+		f.runSync(sys, tree.StatusHeld)
+		if names, _ := os.ReadDir(f.to); len(names) != 3 {
+			b.Fatalf("the destination has %v before the approval", names)
+		}
+		settle(time.Minute)
+		sys.Abandon()
+		sys = b.node()
+		f.mustSync(sys.Syncs().Approve(b.Context(), "s"))
+		if run := f.awaitRun(sys, tree.StatusSucceeded); run.Counts.Done[tree.Deleted].Files != 3 {
+			b.Errorf("counts %+v", run.Counts)
+		}
+		f.wantEqualFolders()
+	})
+}
+
+// An approval is for the settings of its run.
+func TestSyncDoesNotApproveDeletionsOfOtherSettings(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		f.write(f.to, "extra", 3, 10)
+		sys := b.node()
+		f.runSync(sys, tree.StatusHeld)
+		f.settings.Filter.Exclude = []string{"extra*"}
+		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, true, false))
+		_, err := sys.Syncs().Approve(b.Context(), "s")
+		settle(time.Minute)
+		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 3 {
+			b.Errorf("the destination has %v; approval: %v", names, err)
+		}
+	})
+}
+
+func TestSyncWithMissingSourceDeletesNothing(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		f.settings.MaxDelete.Off = true
+		f.write(f.from, "f", 3, 10)
+		sys := b.node()
+		f.runSync(sys, tree.StatusSucceeded)
+		if err := os.RemoveAll(f.from); err != nil {
+			b.Fatal(err)
+		}
+		if run := f.runSync(sys, tree.StatusFailed); run.Err == nil || run.Err.Code != errcode.SourceMissing {
+			b.Errorf("error %v", run.Err)
+		}
+		names, _ := os.ReadDir(f.to)
+		if index := f.mustSync(sys.Syncs().Get(b.Context(), "s")).Index; len(names) != 3 || index.Last() != "f002" {
+			b.Errorf("the destination has %v, the index %+v", names, index)
+		}
+	})
+}
+
+func TestSyncDryRunChangesNothing(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		f.settings.DryRun = true
+		f.write(f.from, "f", 2, 10)
+		f.write(f.from, "same-size", 1, 10)
+		f.write(f.to, "extra", 1, 10)
+		old := filepath.Join(f.to, "same-size000")
+		if os.WriteFile(old, []byte("0123456789"), 0o644) != nil || os.Chtimes(old, time.Unix(1, 0), time.Unix(1, 0)) != nil {
+			b.Fatal("cannot write", old)
+		}
+		sys := b.node()
+		if c := f.runSync(sys, tree.StatusSucceeded).Counts; c.Done[tree.New].Files != 2 || c.Done[tree.Changed].Files != 1 || c.Done[tree.Deleted].Files != 1 {
+			b.Errorf("counts %+v", c)
+		}
+		names, _ := os.ReadDir(f.to)
+		if state := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(names) != 2 || len(state.Index) > 0 || !state.LastSuccess.IsZero() {
+			b.Errorf("the destination has %v, the sync is %+v", names, state)
+		}
+	})
+}
+
+func TestSyncPausesAndKeepsWhatACanceledRunCopied(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 1024)
+		b.config = func(c *actors.Config) { c.Backends, c.HostConnections, c.Slots = f.backends, 1, 1 }
+		f.write(f.from, "f", 60, 1000)
+		sys := b.node()
+		f.mustSync(f.startSync(sys))
+		settle(20 * time.Second)
+		f.mustSync(sys.Syncs().Pause(b.Context(), "s"))
+		settle(5 * time.Second)
+		before := f.published()
+		if settle(5 * time.Minute); before == 0 || before == 60 || f.published() != before {
+			b.Fatalf("%d files at the pause, %d later", before, f.published())
+		}
+		f.mustSync(sys.Syncs().Cancel(b.Context(), "s"))
+		copied := f.awaitRun(sys, tree.StatusCanceled).Counts.Done[tree.New].Files
+		if c := f.runSync(sys, tree.StatusSucceeded).Counts; copied == 0 || c.Done[tree.Unchanged].Files != copied {
+			b.Errorf("the canceled run copied %d files; the next has %+v", copied, c)
+		}
+		f.wantEqualFolders()
+		f.wantNoTrace(sys)
+	})
+}
+
+// published counts the files at the destination that are not temporary.
+func (f *batchFixture) published() (n int) {
+	names, _ := os.ReadDir(f.to)
+	for _, file := range names {
+		if !strings.HasPrefix(file.Name(), ".") {
+			n++
+		}
+	}
+	return n
+}
+
+func TestSyncOfKilledCommandWaitsForTheCommand(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 1024)
+		b.config = func(c *actors.Config) { c.Backends, c.OnDemand = f.backends, true }
+		f.write(f.from, "f", 20, 1000)
+		sys := b.node()
+		f.mustSync(f.startSync(sys))
+		settle(5 * time.Second)
+		sys.Abandon()
+		sys = b.node()
+		before := f.published()
+		if settle(5 * time.Minute); before == 20 || f.published() != before {
+			b.Fatalf("%d files at the start of an unrelated command, %d later", before, f.published())
+		}
+		if run := f.runSync(sys, tree.StatusSucceeded); run.Number != 1 {
+			b.Errorf("run %d, want the first to resume", run.Number)
+		}
+		f.wantEqualFolders()
+	})
+}
+
+func TestSyncScheduleQueuesOneRunAndDropsOthers(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 1024)
+		f.settings.Every = time.Minute
+		f.write(f.from, "f", 1, 210<<10)
+		sys := b.node()
+		f.mustSync(f.startSync(sys))
+		settle(190 * time.Second)
+		if s := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(s.Runs) != 1 || !s.Queued || s.Dropped != 2 {
+			b.Errorf("%d runs, queued %v, dropped %d; want 1, true, 2", len(s.Runs), s.Queued, s.Dropped)
+		}
+		f.write(f.from, "f", 1, 10)
+		settle(5 * time.Minute)
+		if s := f.mustSync(sys.Syncs().Get(b.Context(), "s")); len(s.Runs) < 5 || time.Since(s.LastSuccess) > 61*time.Second {
+			b.Errorf("%d runs, the last success at %v", len(s.Runs), s.LastSuccess)
+		}
+	})
+}
+
+func TestSyncRefusesSecondSyncThatDeletes(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		sys := b.node()
+		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, false, false))
+		other := f.settings
+		other.Name, other.Template.Destination = "other", other.Template.Destination+"below/"
+		if _, err := sys.Syncs().Create(b.Context(), &other, false, false); err == nil {
+			b.Error("a second sync that deletes was created")
+		}
+		other.Delete = ""
+		f.mustSync(sys.Syncs().Create(b.Context(), &other, false, false))
+	})
+}
+
+func TestSyncContinuesOnAnotherNode(t *testing.T) {
+	inCluster(t, 1, 0, func(c *testCluster) {
+		f := newBatchFixture(c.bubble, 1024)
+		f.write(f.from, "f", 20, 1000)
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.start(name)
+		}
+		settle(5 * time.Second)
+		node := f.mustSync(f.startSync(c.any(0))).Node
+		settle(5 * time.Second)
+		c.kill(node, true)
+		settle(15 * time.Second)
+		if run := f.awaitRun(c.any(0), tree.StatusSucceeded); run.Number != 1 || run.Counts.Done[tree.New].Files != 20 {
+			c.Errorf("run %d has the counts %+v", run.Number, run.Counts)
+		}
+		f.wantEqualFolders()
+		f.wantNoTrace(c.any(1))
+		if _, err := c.any(0).Syncs().Get(c.Context(), "s"); err == nil || record.AsError(err).Code != errcode.SyncNotFound {
+			c.Errorf("after the deletion: %v", err)
+		}
+	})
+}
+
+func TestSyncDryRunLeavesAnActiveRunAlone(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 1024)
+		f.write(f.from, "f", 10, 1000)
+		sys := b.node()
+		f.mustSync(f.startSync(sys))
+		settle(2 * time.Second)
+		f.settings.DryRun = true
+		if _, err := f.startSync(sys); err == nil {
+			b.Error("the dry run was not refused")
+		}
+		f.awaitRun(sys, tree.StatusSucceeded)
+		f.wantEqualFolders()
+	})
+}
+
+// syncMeter keeps the last deadline and counts successful runs.
+type syncMeter struct {
+	deadline  atomic.Pointer[time.Time]
+	succeeded atomic.Int32
+}
+
+func (m *syncMeter) SyncDeadline(_ string, deadline time.Time) { m.deadline.Store(&deadline) }
+
+func (m *syncMeter) SyncEnded(status tree.Status) {
+	if status == tree.StatusSucceeded {
+		m.succeeded.Add(1)
+	}
+}
+
+func TestSyncIsOverdueWhenItsRunsFail(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f, m := newBatchFixture(b, 0), &syncMeter{}
+		b.config = func(c *actors.Config) { c.Backends, c.SyncMeter = f.backends, m }
+		f.settings.Every = time.Minute
+		sys := b.node()
+		f.runSync(sys, tree.StatusSucceeded)
+		if settle(150 * time.Second); m.succeeded.Load() != 3 || !m.deadline.Load().After(time.Now()) {
+			b.Errorf("%d runs have succeeded, the deadline is %v", m.succeeded.Load(), m.deadline.Load())
+		}
+		if err := os.Remove(f.from); err != nil {
+			b.Fatal(err)
+		}
+		if settle(2 * time.Minute); m.deadline.Load().IsZero() || m.deadline.Load().After(time.Now()) {
+			b.Errorf("the deadline is %v at %v", m.deadline.Load(), time.Now())
+		}
+		if f.wantNoTrace(sys); !m.deadline.Load().IsZero() {
+			b.Error("a deleted sync has a deadline")
+		}
+	})
+}
+
+// Nodes of earlier versions refuse requests to batches.
+func TestSyncExplainsThatItCannotReachABatch(t *testing.T) {
+	inCluster(t, 1, 0, func(c *testCluster) {
+		f := newBatchFixture(c.bubble, 0)
+		f.write(f.from, "f", 101, 1)
+		c.start("n1")
+		c.start("n2")
+		settle(5 * time.Second)
+		sys := c.systems[f.mustSync(c.any(0).Syncs().Create(c.Context(), &f.settings, false, false)).Node]
+		c.refused.set(func(_, kind string) bool { return kind == "entity" })
+		f.mustSync(f.startSync(sys))
+		settle(time.Minute)
+		if run := f.mustSync(sys.Syncs().Get(c.Context(), "s")).Last(); run.Status != tree.StatusRunning || !strings.Contains(run.Reason, "earlier version") {
+			c.Errorf("the run is %s: %q", run.Status, run.Reason)
+		}
+		c.refused.set(nil)
+		f.awaitRun(sys, tree.StatusSucceeded)
+	})
+}
