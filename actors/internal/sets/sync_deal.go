@@ -17,6 +17,8 @@ import (
 const (
 	// batchesPerNode keeps a node busy while one of its batches ends.
 	batchesPerNode = 2
+	// reservePerNode is the number of batches that one write of the record names ahead.
+	reservePerNode = 6
 	// maxWindow bounds the pages between the oldest unfinished batch and the newest.
 	maxWindow = 256
 	// batchPoll is how often batches are asked for their progress.
@@ -131,7 +133,7 @@ func (d *dealer) round(ctx context.Context) *errcode.Error {
 
 // poll creates, asks or cancels the open batches. It returns the error of a batch that has given up.
 func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
-	open := slices.DeleteFunc(slices.Clone(d.window), func(p *dealtPage) bool { return !p.open() })
+	open := d.active()
 	askInParallel(ctx, len(open), func(i int) {
 		p := open[i]
 		op, req := message.OpGet, &recordpb.Batch{}
@@ -167,9 +169,25 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 	return problem
 }
 
+// active returns the open batches without those that wait for their node.
+func (d *dealer) active() (active []*dealtPage) {
+	byNode := map[string]int{}
+	for _, p := range d.window {
+		if !p.open() {
+			continue
+		}
+		node, _ := d.cfg.Place(p.batch.GetId())
+		if byNode[node]++; byNode[node] <= batchesPerNode || p.status != nil || d.job == abortJob {
+			active = append(active, p)
+		}
+	}
+	return active
+}
+
 func (d *dealer) end(p *dealtPage, result *recordpb.PageRef) {
 	p.batch.Result, p.ref = result, pages.RefOf(result)
 	d.work.Spent, d.dirty = append(d.work.Spent, p.batch.GetId()), true
+	d.wakeUp() // the next round creates a batch that has waited
 }
 
 // batchOf returns the request that creates the batch of a page.
@@ -196,7 +214,7 @@ func (d *dealer) fill(ctx context.Context) (named bool, err *errcode.Error) {
 		known := slices.IndexFunc(d.work.GetOpen(), func(b *recordpb.SyncBatch) bool { return b.GetPage() >= d.position })
 		p := &dealtPage{ref: d.queue[0]}
 		if d.position >= d.done.Len() {
-			if known < 0 && (len(d.window) >= maxWindow || d.hasWork(p.ref) && d.job == runJob && !d.hasRoom()) {
+			if known < 0 && (len(d.window) >= maxWindow || d.hasWork(p.ref) && d.job == runJob && !d.hasRoom(named)) {
 				break
 			}
 			isNew, err := d.assign(ctx, p, known)
@@ -250,10 +268,15 @@ func (d *dealer) load() (byNode map[string]int, open, nodes int) {
 	return byNode, open, nodes
 }
 
-func (d *dealer) hasRoom() bool {
+// hasRoom reports whether another batch may be named. If the record must be written anyway, and the end
+// of the table is far enough to even out the nodes afterwards, batches are named ahead.
+func (d *dealer) hasRoom(writing bool) bool {
 	_, open, nodes := d.load()
 	if d.state.Spec.Template.RateLimit > 0 { // each batch applies the whole limit
 		return open == 0
+	}
+	if writing && d.run.Table.Len()-d.position > int64(2*reservePerNode*nodes) {
+		return open < (batchesPerNode+reservePerNode)*nodes
 	}
 	return open < batchesPerNode*nodes
 }
