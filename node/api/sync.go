@@ -60,7 +60,10 @@ var (
 		return translate.ToSync(s, runOf(s, 0))
 	}}
 	startedSync = kind[*tree.State, pb.Sync]{tree.CheckName, syncKind.name, func(s *tree.State) *pb.Sync {
-		return translate.ToSync(s, runOf(s, nextRun(s)))
+		if s.Queued {
+			return translate.ToSync(s, runOf(s, nextRun(s)))
+		}
+		return syncKind.show(s)
 	}}
 )
 
@@ -71,15 +74,18 @@ func nextRun(s *tree.State) int64 {
 	return 1
 }
 
-// runOf returns the run with a number, which may be a queued run. For 0 and for unknown numbers it
-// returns the current or last run, or nil.
+// runOf returns the run with a number, which may be or have been queued. For 0 and for unknown
+// numbers it returns the current or last run, or nil.
 func runOf(s *tree.State, number int64) *tree.Run {
 	for i := range s.Runs {
 		if s.Runs[i].Number == number {
 			return &s.Runs[i]
 		}
 	}
-	if !s.Queued || s.Active() != nil && number != nextRun(s) {
+	switch next := number == nextRun(s); {
+	case next && !s.Queued:
+		return &tree.Run{Number: number, Status: tree.StatusCanceled, Reason: "the run has not started"}
+	case !s.Queued, s.Active() != nil && !next:
 		return s.Last()
 	}
 	queued := &tree.Run{Number: nextRun(s), Status: tree.StatusRunning, Reason: "the run has not started yet"}

@@ -1,0 +1,30 @@
+package api
+
+import (
+	"testing"
+
+	"godwit/transfer/tree"
+)
+
+// A command must never take the result of an earlier run for that of the run it has requested.
+func TestRunOf(t *testing.T) {
+	ended := tree.Run{Number: 1, Status: tree.StatusSucceeded}
+	active := tree.Run{Number: 2, Status: tree.StatusRunning}
+	for name, tc := range map[string]struct {
+		state        tree.State
+		number, want int64
+		status       tree.Status
+	}{
+		"last":                 {tree.State{Runs: []tree.Run{ended}}, 0, 1, tree.StatusSucceeded},
+		"earlier":              {tree.State{Runs: []tree.Run{active, ended}}, 1, 1, tree.StatusSucceeded},
+		"queued":               {tree.State{Runs: []tree.Run{ended}, Queued: true}, 0, 2, tree.StatusRunning},
+		"queued and paused":    {tree.State{Queued: true, Paused: true}, 0, 1, tree.StatusPaused},
+		"active before queued": {tree.State{Runs: []tree.Run{active, ended}, Queued: true}, 0, 2, tree.StatusRunning},
+		"queued after active":  {tree.State{Runs: []tree.Run{active, ended}, Queued: true}, 3, 3, tree.StatusRunning},
+		"no longer queued":     {tree.State{Runs: []tree.Run{ended}}, 2, 2, tree.StatusCanceled},
+	} {
+		if got := runOf(&tc.state, tc.number); got.Number != tc.want || got.Status != tc.status {
+			t.Errorf("%s: run %d, %s; want run %d, %s", name, got.Number, got.Status, tc.want, tc.status)
+		}
+	}
+}
