@@ -3840,9 +3840,6 @@ components:
             - CHECKSUM
             - SIZE
           type: string
-        completionGroup:
-          description: The completion group that waits for the run.
-          type: string
         counts:
           $ref: '#/components/schemas/SyncCounts'
           description: 'Output only: the number of files with each outcome.'
@@ -3971,7 +3968,7 @@ components:
           type: string
         template:
           $ref: '#/components/schemas/Transfer'
-          description: 'The two folders as source and destination, and what all files share: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries, labels and whileAttached. Its limitRate applies to the whole run.'
+          description: 'The two folders as source and destination, and what all files share: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate applies to the whole run.'
         unlistedFolders:
           description: 'Output only: the number of folders that could not be listed.'
           format: int32

@@ -30,7 +30,7 @@ func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec t
 	spec = tree.Spec{
 		Name: m.GetName(), Compare: tree.Comparison(Word(m.GetCompare(), "")), IfExists: request.IfExists(Word(m.GetIfExists(), "")),
 		Delete: tree.DeleteMode(Word(m.GetDelete(), "")), BackupDir: m.GetBackupDir(), Perms: m.GetPerms(), DryRun: m.GetDryRun(),
-		Cron: m.GetCron(), CompletionGroup: m.GetCompletionGroup(),
+		Cron: m.GetCron(),
 	}
 	if m.GetLinks() != pb.Sync_SKIP {
 		spec.Links = tree.LinkMode(Word(m.GetLinks(), ""))

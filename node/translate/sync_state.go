@@ -88,7 +88,7 @@ func syncSettings(spec *tree.Spec) *pb.Sync {
 		Delete:    pb.Sync_Delete(pb.Sync_Delete_value[string(spec.Delete)]),
 		Links:     max(pb.Sync_Links(pb.Sync_Links_value[string(spec.Links)]), pb.Sync_SKIP),
 		BackupDir: spec.BackupDir, Perms: spec.Perms, DryRun: spec.DryRun, Every: span(spec.Every), Cron: spec.Cron,
-		Notifications: fromNotifications(spec.Notifications), CompletionGroup: spec.CompletionGroup,
+		Notifications: fromNotifications(spec.Notifications),
 	}
 	m.Template.Id = ""
 	switch limit := spec.MaxDelete; {

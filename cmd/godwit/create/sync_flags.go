@@ -22,11 +22,11 @@ type syncFlags struct {
 	minSize, maxSize                         option.Bytes
 	minAge, maxAge                           option.Duration
 
-	compare, ifExists, links        string
-	delete, maxDelete, backupDir    string
-	perms, dryRun                   bool
-	webhook, secretFile, exec, join string
-	notify                          []string
+	compare, ifExists, links     string
+	delete, maxDelete, backupDir string
+	perms, dryRun                bool
+	webhook, secretFile, exec    string
+	notify                       []string
 }
 
 func (f *syncFlags) add(cmd *cobra.Command) {
@@ -52,7 +52,6 @@ func (f *syncFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: a new secret)")
 	fs.StringVar(&f.exec, "exec", "", "at the end of each run, run the command with this `NAME` in the server's configuration")
 	fs.StringArrayVar(&f.notify, "notify", nil, "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeat)")
-	fs.StringVar(&f.join, "completion-group", "", "`id` of a completion group that waits for the run")
 }
 
 // message returns a sync without a name, a template, a backup folder and checksums.
@@ -61,7 +60,7 @@ func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
 		Compare: option.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),
 		Delete: option.Enum[pb.Sync_Delete](pb.Sync_Delete_value, f.delete), MaxDelete: f.maxDelete,
 		Links: option.Enum[pb.Sync_Links](pb.Sync_Links_value, f.links), Perms: f.perms, DryRun: f.dryRun,
-		Exec: f.exec, CompletionGroup: f.join,
+		Exec: f.exec,
 	}
 	switch {
 	case given.Changed("backup-dir") && f.backupDir == "":

@@ -338,8 +338,8 @@ type Sync struct {
 	// destination when empty.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The two folders as source and destination, and what all files share: headers, network,
-	// objectHeaders, priority, costPolicy, connections, partSize, retries, labels and
-	// whileAttached. Its limitRate applies to the whole run.
+	// objectHeaders, priority, costPolicy, connections, partSize, retries and labels.
+	// Its limitRate applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
 	Filter   *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// VERSION when unspecified.
@@ -370,8 +370,6 @@ type Sync struct {
 	Webhook       *Webhook        `protobuf:"bytes,15,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	Exec          string          `protobuf:"bytes,16,opt,name=exec,proto3" json:"exec,omitempty"`
 	Notifications []*Notification `protobuf:"bytes,17,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	// The completion group that waits for the run.
-	CompletionGroup string `protobuf:"bytes,18,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	// Output only.
 	Status Sync_Status `protobuf:"varint,30,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
 	// Output only: the number of the current or last run, from 1. The fields below describe
@@ -558,13 +556,6 @@ func (x *Sync) GetNotifications() []*Notification {
 		return x.Notifications
 	}
 	return nil
-}
-
-func (x *Sync) GetCompletionGroup() string {
-	if x != nil {
-		return x.CompletionGroup
-	}
-	return ""
 }
 
 func (x *Sync) GetStatus() Sync_Status {
@@ -1976,7 +1967,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xd5\x0e\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xaa\x0e\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -1997,8 +1988,7 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04cron\x18\x0e \x01(\tR\x04cron\x12,\n" +
 	"\awebhook\x18\x0f \x01(\v2\x12.godwit.v1.WebhookR\awebhook\x12\x12\n" +
 	"\x04exec\x18\x10 \x01(\tR\x04exec\x12=\n" +
-	"\rnotifications\x18\x11 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x12)\n" +
-	"\x10completion_group\x18\x12 \x01(\tR\x0fcompletionGroup\x12.\n" +
+	"\rnotifications\x18\x11 \x03(\v2\x17.godwit.v1.NotificationR\rnotifications\x12.\n" +
 	"\x06status\x18\x1e \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x10\n" +
 	"\x03run\x18\x1f \x01(\x05R\x03run\x12-\n" +
 	"\x06counts\x18  \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x123\n" +
