@@ -184,6 +184,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		HoldsRecords: n.state.HoldsObject,
 		Private: []string{
 			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
+			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File,
 		},
 	}

@@ -9,28 +9,16 @@ import (
 	"godwit/transfer/tree"
 )
 
-// CheckSync checks a normalized sync. Errors name their fields as tree.Normalize does.
-func (r Rules) CheckSync(spec *tree.Spec) *errcode.Error {
+// CheckOverlap refuses a normalized sync whose local folders overlap through symbolic links.
+func CheckOverlap(spec *tree.Spec) *errcode.Error {
 	t := &spec.Template
-	e := r.Check(t)
-	if e != nil {
-		e.Field = "template." + e.Field
-	} else if spec.BackupDir != "" && locator.SchemeOf(spec.BackupDir).IsStore() {
-		e = r.checkNear(spec.BackupDir, "backup_dir", "writes")
-	}
 	switch {
-	case e != nil:
 	case overlapOnDisk(t.Source, t.Destination):
-		e = errcode.Invalid(errcode.DestInvalid, "template.destination", "source and destination overlap through a symbolic link; choose another destination")
+		return errcode.Invalid(errcode.DestInvalid, "template.destination", "source and destination overlap through a symbolic link; choose another destination")
 	case overlapOnDisk(spec.BackupDir, t.Source), overlapOnDisk(spec.BackupDir, t.Destination):
-		e = errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination through a symbolic link")
-	default:
-		e = r.CheckTask(spec.Task)
+		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination through a symbolic link")
 	}
-	if e != nil {
-		e.Op = "create sync"
-	}
-	return e
+	return nil
 }
 
 // overlapOnDisk reports whether one of two local folders contains the other.

@@ -136,7 +136,7 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
 // SyncField renames the field of an error to its path in a request that creates a sync.
 func SyncField(e *errcode.Error) *errcode.Error {
 	field, inTemplate := strings.CutPrefix(e.Field, "template.")
-	if !inTemplate {
+	if !inTemplate && !strings.HasPrefix(field, "source.") && !strings.HasPrefix(field, "destination.") {
 		return fieldOf(e, (*pb.Sync)(nil), "sync", nil)
 	}
 	inner := *e

@@ -16,6 +16,7 @@ import (
 	"godwit/cmd/godwit/submit"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // pauseTimeout is how long an interrupted command tries to pause its run.
@@ -152,7 +153,7 @@ func (f follower) outcome(m *pb.Sync) error {
 	case pb.Sync_COMPLETED:
 		return nil
 	case pb.Sync_IDLE:
-		return &failure.Error{Code: "state.conflict", Message: "the sync has not run yet", Advice: "To start a run: " + f.command("run", name)}
+		return &failure.Error{Code: string(errcode.State), Message: "the sync has not run yet", Advice: "To start a run: " + f.command("run", name)}
 	case pb.Sync_NEEDS_APPROVAL:
 		return &failure.Error{
 			Code: failure.CodeNeedsApproval, Message: "deletions wait for approval: " + m.GetReason(),
@@ -167,10 +168,22 @@ func (f follower) outcome(m *pb.Sync) error {
 	case pb.Sync_CANCELED:
 		return &failure.Error{Code: client.CodeCanceled, Message: "the run was canceled"}
 	}
-	if e := m.GetError(); e != nil {
-		return &failure.Error{Code: e.GetCode(), Message: e.GetMessage()}
+	if m.GetError() != nil {
+		return runError(m)
 	}
-	return &failure.Error{Code: "state.conflict", Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
+	return &failure.Error{Code: string(errcode.State), Message: "the run is paused", Advice: "To resume: " + f.resumeCommand(name)}
+}
+
+// runError returns the error that has stopped a run as a whole.
+func runError(m *pb.Sync) error {
+	e := &failure.Error{Code: m.GetError().GetCode(), Message: m.GetError().GetMessage()}
+	switch source, _ := ends(m); errcode.Code(e.Code) {
+	case errcode.SourceMissing:
+		e.Message = source + ": " + e.Message
+	case errcode.NotFolder:
+		e.Advice = "Source and destination must be folders. To copy one file, use 'godwit cp'."
+	}
+	return e
 }
 
 // problems says what keeps a run from being complete.
