@@ -147,8 +147,10 @@ func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
 // syncScopes returns the conditions of a flag of sync: those of get for the connection and the command.
 func syncScopes(flag string) []condition {
 	switch flag {
-	case "if-exists", "checksum-file", "include", "exclude":
+	case "if-exists", "checksum-file":
 		return nil
+	case "notify":
+		return []condition{{withServer.holds, withServer.otherwise, true}}
 	case "header":
 		return []condition{{notInStore.holds, notInStore.otherwise, true}}
 	}

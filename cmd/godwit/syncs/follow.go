@@ -22,6 +22,12 @@ import (
 // pauseTimeout is how long an interrupted command tries to pause its run.
 const pauseTimeout = 5 * time.Second
 
+// A command without a server reads the task of its run every taskPoll, for at most taskTimeout.
+const (
+	taskPoll    = 20 * time.Millisecond
+	taskTimeout = 40 * time.Second
+)
+
 // Run creates a sync or replaces its settings, starts or resumes a run, follows that run unless the
 // command is detached, and prints the result. The error gives the exit code of the run.
 func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) error {
@@ -57,6 +63,9 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 		}
 		return err
 	}
+	if f.s.Embedded() && last.GetTask() != "" {
+		f.awaitTask(ctx, last.GetTask())
+	}
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
 			if err := printEntries(f.App, f.s.SyncEntries(ctx, m.GetName(), changes...)); err != nil {
@@ -73,6 +82,28 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 		return err
 	}
 	return f.outcome(last)
+}
+
+// awaitTask keeps the embedded node running until the task of a run has had its first attempt.
+func (f follower) awaitTask(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
+	defer cancel()
+	why := "no response"
+	for ctx.Err() == nil {
+		t, err := f.s.Task(ctx, id) // the task may not exist yet
+		if err == nil && t.GetStatus() == pb.Task_SUCCEEDED {
+			return
+		}
+		if t.GetError() != nil {
+			why = progress.ErrorText(t.GetError())
+			break
+		}
+		select {
+		case <-time.After(taskPoll):
+		case <-ctx.Done():
+		}
+	}
+	f.App.Warn("the webhook was not delivered: " + why + "; see 'godwit task show " + id + "'")
 }
 
 // changes are the outcomes that change the destination.
