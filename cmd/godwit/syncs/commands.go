@@ -14,6 +14,7 @@ import (
 	"godwit/cmd/godwit/submit"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 )
 
 // Commands returns the commands for syncs that exist.
@@ -56,6 +57,8 @@ func following(a *cli.App, cmd *cobra.Command, works bool, start func(*session.S
 			return j.Target.With(ctx, a, func(s *session.Session) error {
 				m, err := start(s, ctx, args[0])
 				switch {
+				case client.CodeOf(err) == string(errcode.State):
+					return cli.WithAdvice(err, "To see the status: "+Command(&j.Target, "explain", args[0]))
 				case err != nil:
 					return err
 				case cmd.Name() == "resume" && !client.SyncActive(m): // only the schedule was paused
