@@ -6,8 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
+	"godwit/panics"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
@@ -15,8 +18,9 @@ import (
 )
 
 const (
-	// batchesPerNode keeps a node busy while one of its batches ends.
-	batchesPerNode = 2
+	// batchesPerNode keeps a node busy while its batches begin and end, which takes several requests to
+	// the state store.
+	batchesPerNode = 3
 	// reservePerNode is the number of batches that one write of the record names ahead.
 	reservePerNode = 6
 	// maxWindow bounds the pages between the oldest unfinished batch and the newest.
@@ -42,6 +46,8 @@ type dealer struct {
 	window []*dealtPage
 	// planReason is why the planner waits.
 	planReason string
+	// deleting has the requests that delete spent batches. No node waits for them.
+	deleting errgroup.Group
 }
 
 // dealtPage is a page with its batch.
@@ -64,6 +70,7 @@ func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *err
 	d := &dealer{syncWorker: w, done: pages.TableOf(w.work.GetDone())}
 	ticker := time.NewTicker(batchPoll)
 	defer ticker.Stop()
+	defer func() { _ = d.deleting.Wait() }() // a panic has ended ctx
 	for {
 		if err := d.round(ctx); err != nil {
 			return err
@@ -126,8 +133,12 @@ func (d *dealer) round(ctx context.Context) *errcode.Error {
 	if named {
 		d.wakeUp() // the next round creates the batches
 	}
-	d.tellAll(ctx, d.work.GetSpent(), message.OpDelete)
+	spent := d.work.GetSpent()
 	d.work.Spent = nil
+	d.deleting.Go(panics.Func(ctx, func() error {
+		d.tellAll(ctx, spent, message.OpDelete)
+		return nil
+	}))
 	return nil
 }
 

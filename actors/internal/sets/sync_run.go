@@ -18,8 +18,8 @@ import (
 const (
 	// slowPage is the time after which a page with work ends although it is not full.
 	slowPage = 700 * time.Millisecond
-	// In a cluster, the first smallPages pages end after smallPagePaths paths with work, so that a small
-	// sync uses all nodes.
+	// In a cluster, the first smallPages pages end after about smallPagePaths paths with work, so that
+	// a small sync uses all nodes.
 	smallPages     = 64
 	smallPagePaths = 100
 )
@@ -222,7 +222,9 @@ func (p *planner) plan(ctx context.Context) *errcode.Error {
 
 func (p *planner) due() bool {
 	p.paths++
-	if _, nodes := p.cfg.Place(""); nodes > 1 && p.paths >= smallPagePaths && p.run.Table.Len() < smallPages {
+	// The lengths differ, or the batches of a node, which share its rate, would all end together.
+	length := smallPagePaths/2 + int(p.run.Table.Len())*37%smallPagePaths
+	if _, nodes := p.cfg.Place(""); nodes > 1 && p.paths >= length && p.run.Table.Len() < smallPages {
 		return true
 	}
 	return time.Since(p.lastCut) >= slowPage*time.Duration(1+min(p.run.Table.Len(), 10))
