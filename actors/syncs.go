@@ -152,6 +152,9 @@ func (s Syncs) entries(ctx context.Context, name string, read func(*tree.State) 
 			return
 		}
 		for page, err := range all {
+			if pages.IsLost(err) {
+				err = errcode.Errorf(errcode.State, "the report or the index of sync %s is missing or damaged; 'godwit sync run %[1]s' makes both again", name)
+			}
 			if err != nil {
 				yield(nil, record.AsError(err))
 				return

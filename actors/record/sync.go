@@ -127,7 +127,7 @@ func encodeRun(r *tree.Run) *recordpb.SyncRun {
 		Number: r.Number, DryRun: r.DryRun, Status: string(r.Status), Step: string(r.Step),
 		Started: Timestamp(r.Started), Finished: Timestamp(r.Finished),
 		Cursor:  &recordpb.SyncCursor{After: []byte(at.After), SourceFiles: at.Listed.Source, DestinationFiles: at.Listed.Destination, Paths: at.Paths},
-		Planned: r.Planned, Counts: pages.CountsProto(r.Counts), InFlight: r.InFlight, GapCount: r.GapCount,
+		Planned: r.Planned, Counts: pages.CountsProto(r.Counts), InFlight: r.InFlight, GapCount: r.GapCount, IndexLost: r.IndexLost,
 		Reason: r.Reason, Error: EncodeError(r.Err), Table: pages.TableProto(r.Table), Task: r.TaskID,
 	}
 	for _, file := range at.Files {
@@ -147,7 +147,7 @@ func decodeRun(b *recordpb.SyncRun) tree.Run {
 		Cursor: tree.Cursor{
 			After: string(at.GetAfter()), Listed: tree.Listed{Source: at.GetSourceFiles(), Destination: at.GetDestinationFiles()}, Paths: at.GetPaths(),
 		},
-		Planned: b.GetPlanned(), Counts: pages.CountsOf(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(),
+		Planned: b.GetPlanned(), Counts: pages.CountsOf(b.GetCounts()), InFlight: b.GetInFlight(), GapCount: b.GetGapCount(), IndexLost: b.GetIndexLost(),
 		Reason: b.GetReason(), Err: DecodeError(b.GetError()), Table: pages.TableOf(b.GetTable()), TaskID: b.GetTask(),
 	}
 	for _, file := range at.GetFiles() {

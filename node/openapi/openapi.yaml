@@ -3888,6 +3888,10 @@ components:
             - OVERWRITE
             - SKIP
           type: string
+        indexLost:
+          description: 'Output only: a part of the index was missing or damaged, so the run compared those files as a first run does.'
+          readOnly: true
+          type: boolean
         links:
           description: 'SKIP when unspecified. KEEP: Creates the same link at the destination. FOLLOW: Copies the target of the link.'
           enum:

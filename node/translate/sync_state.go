@@ -32,6 +32,7 @@ func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
 	m.Status, m.Run, m.DryRun = syncStatuses[run.Status], int32(run.Number), m.GetDryRun() || run.DryRun
 	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), run.TaskID, validText(run.Reason)
 	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
+	m.IndexLost = run.IndexLost
 	files := func(o tree.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
 	m.Counts = &pb.SyncCounts{
 		New: files(tree.New), Changed: files(tree.Changed), Repaired: files(tree.Repaired), Adopted: files(tree.Adopted),

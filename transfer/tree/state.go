@@ -70,6 +70,8 @@ type Run struct {
 	// Gaps are the first folders that could not be listed; GapCount counts all of them.
 	Gaps     []Gap
 	GapCount int64
+	// IndexLost: the plan has skipped pages of the index that were missing or damaged.
+	IndexLost bool
 
 	// Reason says why the run waits or is paused, or why its deletions were held or refused.
 	Reason string

@@ -103,6 +103,7 @@ func (d *dealer) adopt(plan *tree.Run) {
 	run := &d.run
 	d.dirty = d.dirty || run.Cursor.After != plan.Cursor.After
 	run.Table, run.Cursor, run.Planned, run.Gaps, run.GapCount = plan.Table, plan.Cursor, plan.Planned, plan.Gaps, plan.GapCount
+	run.IndexLost = plan.IndexLost
 	if d.planReason = plan.Reason; run.DryRun {
 		run.Counts = plan.Counts
 	}

@@ -198,6 +198,7 @@ func (p *planner) plan(ctx context.Context) *errcode.Error {
 		return record.AsError(err)
 	}
 	lost := func(err error) {
+		p.run.IndexLost = true
 		p.warn(ctx, "a page of the index is lost; its files are compared as in a first run", record.StoreError(err))
 	}
 	p.lastCut = time.Now()

@@ -66,6 +66,9 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 	if f.s.Embedded() && last.GetTask() != "" {
 		f.awaitTask(ctx, last.GetTask())
 	}
+	if last.GetIndexLost() {
+		f.App.Warn("a part of the index was missing or damaged, so those files were compared as in a first run")
+	}
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
 			if err := printEntries(f.App, f.s.SyncEntries(ctx, m.GetName(), changes...)); err != nil {

@@ -404,7 +404,10 @@ type Sync struct {
 	// Output only: a user has paused the sync, so no run starts or proceeds.
 	Paused bool `protobuf:"varint,45,opt,name=paused,proto3" json:"paused,omitempty"`
 	// Output only: the node that has the sync.
-	Node          string `protobuf:"bytes,46,opt,name=node,proto3" json:"node,omitempty"`
+	Node string `protobuf:"bytes,46,opt,name=node,proto3" json:"node,omitempty"`
+	// Output only: a part of the index was missing or damaged, so the run compared those files as
+	// a first run does.
+	IndexLost     bool `protobuf:"varint,47,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -675,6 +678,13 @@ func (x *Sync) GetNode() string {
 		return x.Node
 	}
 	return ""
+}
+
+func (x *Sync) GetIndexLost() bool {
+	if x != nil {
+		return x.IndexLost
+	}
+	return false
 }
 
 // SyncFilter selects files. A path is selected if it matches an include pattern, or there is
@@ -1967,7 +1977,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xaa\x0e\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc9\x0e\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2007,7 +2017,9 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04task\x18+ \x01(\tR\x04task\x12)\n" +
 	"\x10unlisted_folders\x18, \x01(\x05R\x0funlistedFolders\x12\x16\n" +
 	"\x06paused\x18- \x01(\bR\x06paused\x12\x12\n" +
-	"\x04node\x18. \x01(\tR\x04node\x1a<\n" +
+	"\x04node\x18. \x01(\tR\x04node\x12\x1d\n" +
+	"\n" +
+	"index_lost\x18/ \x01(\bR\tindexLost\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +

@@ -366,6 +366,7 @@ type SyncRun struct {
 	Error         *Error                 `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`
 	Table         []*PageRef             `protobuf:"bytes,15,rep,name=table,proto3" json:"table,omitempty"`
 	Task          string                 `protobuf:"bytes,16,opt,name=task,proto3" json:"task,omitempty"`
+	IndexLost     bool                   `protobuf:"varint,20,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -510,6 +511,13 @@ func (x *SyncRun) GetTask() string {
 		return x.Task
 	}
 	return ""
+}
+
+func (x *SyncRun) GetIndexLost() bool {
+	if x != nil {
+		return x.IndexLost
+	}
+	return false
 }
 
 // Paths are bytes, because a listed name need not be UTF-8.
@@ -997,7 +1005,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\tSyncBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04page\x18\x02 \x01(\x03R\x04page\x121\n" +
-	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xcb\x04\n" +
+	"\x06result\x18\x03 \x01(\v2\x19.godwit.record.v1.PageRefR\x06result\"\xea\x04\n" +
 	"\aSyncRun\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x03R\x06number\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x16\n" +
@@ -1015,7 +1023,9 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x06reason\x18\r \x01(\tR\x06reason\x12-\n" +
 	"\x05error\x18\x0e \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12/\n" +
 	"\x05table\x18\x0f \x03(\v2\x19.godwit.record.v1.PageRefR\x05table\x12\x12\n" +
-	"\x04task\x18\x10 \x01(\tR\x04task\"\x9e\x01\n" +
+	"\x04task\x18\x10 \x01(\tR\x04task\x12\x1d\n" +
+	"\n" +
+	"index_lost\x18\x14 \x01(\bR\tindexLost\"\x9e\x01\n" +
 	"\n" +
 	"SyncCursor\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
