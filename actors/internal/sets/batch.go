@@ -430,8 +430,11 @@ func (c *Config) usePages(ctx context.Context, prefix string, use func(*pages.St
 		if err == nil {
 			return nil
 		}
+		if pages.IsLost(err) {
+			return &errcode.Error{Code: errcode.StoreCorrupt, Message: "a page of the run is missing or damaged in the state store; run the sync again", Err: err}
+		}
 		e := record.StoreError(err)
-		if pages.IsLost(err) || e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
+		if e.Code.Class() != errcode.Transient || retry.Wait(ctx, failures, c.Random) != nil {
 			return e
 		}
 	}
