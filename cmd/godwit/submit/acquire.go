@@ -113,6 +113,8 @@ type acquirer struct {
 	// lastUploads has the number of the newest upload of each series; nil if the server has to be
 	// asked for each.
 	lastUploads map[string]int
+	// lastWriters calls listWriters once for all files of a batch; nil for a single file.
+	lastWriters func() (map[string]string, error)
 }
 
 // acquire creates the transfer, or finds the one that the same command created before, and starts
@@ -161,6 +163,10 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		found, over, err := q.runStep(ctx, got, same)
 		if err == nil && found.done && q.derivedID {
 			found.done, err = sentCurrentVersion(ctx, q.s, got, want)
+			over = !found.done
+		}
+		if err == nil && found.done {
+			found.done, err = q.uploadInPlace(ctx, got, want)
 			over = !found.done
 		}
 		if err == nil && found.done && q.onlyNewer {
@@ -284,7 +290,7 @@ func fileChanged(source string, modified *timestamppb.Timestamp, size int64) boo
 }
 
 // resultInPlace reports whether the result exists and has its size. With an embedded node a file
-// is looked up directly; all else is read at its last byte. Results of uploads are not checked.
+// is looked up directly; all else is read at its last byte. For uploads, see uploadInPlace.
 func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (bool, error) {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		return true, nil

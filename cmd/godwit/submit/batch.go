@@ -98,6 +98,7 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	if len(left) > 0 && !b.listed {
 		// An error occurs again with the first transfer.
 		if left[0].want.GetDirection() == pb.Transfer_UPLOAD {
+			b.q.lastWriters = sync.OnceValues(func() (map[string]string, error) { return b.q.listWriters(ctx, time.Time{}) })
 			b.q.lastUploads, _ = listUploads(b.s, ctx, b.maxListed)
 		} else {
 			b.q.last, _ = listDownloads(b.s, ctx, b.maxListed)
