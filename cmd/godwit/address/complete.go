@@ -16,7 +16,12 @@ import (
 // Complete turns an argument that other tools accept as an address, a host and a path without a
 // scheme, into a URL. Existing files are left as they are.
 func Complete(arg string) string {
-	arg = strings.TrimSpace(arg) // pasted with the URL
+	return CompleteExact(strings.TrimSpace(arg)) // pasted with the URL
+}
+
+// CompleteExact is [Complete] for arguments in which spaces at the end belong to the name of a file.
+// Only the URL of a web server is trimmed.
+func CompleteExact(arg string) string {
 	if !IsFile(arg) {
 		if hostPrefix().MatchString(arg) {
 			arg = "http://" + arg
@@ -29,6 +34,9 @@ func Complete(arg string) string {
 	}
 	if _, err := url.PathUnescape(arg); err != nil && locator.SchemeOf(arg).ServesFiles() {
 		arg = strings.ReplaceAll(arg, "%", "%25") // the name is not percent-encoded
+	}
+	if locator.SchemeOf(arg).TakesHTTPOptions() {
+		arg = strings.TrimSpace(arg)
 	}
 	if locator.SchemeOf(arg).HasHost() {
 		arg = strings.ReplaceAll(arg, " ", "%20")

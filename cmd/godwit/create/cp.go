@@ -126,7 +126,7 @@ func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
 	if err != nil || place.GetRemote() != "" {
 		return arg, place, err
 	}
-	if url := address.Complete(arg); locator.SchemeOf(arg).Known() || locator.SchemeOf(url).SSH {
+	if url := address.CompleteExact(arg); locator.SchemeOf(arg).Known() || locator.SchemeOf(url).SSH {
 		arg = url
 	}
 	return arg, &pb.Endpoint{Url: arg}, nil

@@ -35,7 +35,8 @@ type getCommand struct {
 	sums        string
 	partial     string
 	base        string
-	// literal: a Metalink is a file like any other.
+	// literal is set by cp: URLs are complete, a file keeps its name, and a Metalink is a file like
+	// any other.
 	literal bool
 	// recursive: the source is a folder.
 	recursive bool
@@ -249,6 +250,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 			return nil, err
 		case place.GetRemote() != "":
 			args[i] = place.GetUrl() // its entry keeps NAME:PATH
+		case g.literal:
 		case locator.SchemeOf(arg).HasHost() || i == 0 && !slices.ContainsFunc(args, locator.Where(locator.Scheme.HasHost)):
 			args[i] = address.Complete(arg)
 			typed[i] = args[i]

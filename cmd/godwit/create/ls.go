@@ -118,7 +118,7 @@ func (l *lsCommand) locate(arg string) (*pb.Endpoint, error) {
 // placeURL returns the URL for a path, or for an address as get accepts it.
 func placeURL(arg string) (string, error) {
 	if _, err := os.Lstat(arg); err != nil {
-		if url := address.Complete(arg); strings.Contains(url, "://") {
+		if url := address.CompleteExact(arg); strings.Contains(url, "://") {
 			return url, nil
 		}
 	}
