@@ -22,26 +22,38 @@ type Folder struct {
 // one with a trailing slash take the name of the source; relative paths are
 // those of the current folder.
 func (f Folder) Resolve(dest, source string) (string, error) {
-	name, rest, isURL := strings.Cut(dest, "://")
-	switch scheme := locator.SchemeNamed(name); {
+	return f.ResolveAs(dest, locator.RemoteName(source))
+}
+
+// ResolveAs is [Folder.Resolve] with the name that the file is to have in a folder.
+func (f Folder) ResolveAs(dest, name string) (string, error) {
+	prefix, rest, isURL := strings.Cut(dest, "://")
+	switch scheme := locator.SchemeNamed(prefix); {
 	case dest == "-":
 		return "", failure.Usagef("a download goes to a file or an object; for standard output use 'godwit transfer cat ID'")
 	case !isURL:
-		return locator.FileURL(f.file(dest, source)), nil
+		return locator.FileURL(f.file(dest, name)), nil
 	case scheme.IsLocal():
-		return locator.FileURL(f.named(locator.NameInStore(dest), source)), nil
+		return locator.FileURL(f.named(locator.NameInStore(dest), name)), nil
 	case scheme.HasBuckets():
-		return locator.ObjectURL(object(rest, source)), nil
+		return locator.ObjectURL(object(rest, name)), nil
 	case scheme.TakesHTTPOptions():
 		return "", failure.Usagef("DEST must not be a web address; to download several files give them with -i, one a line")
 	default:
-		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(name))
+		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(prefix))
 	}
 }
 
-func (f Folder) file(dest, source string) string {
+// TakesName reports whether DEST is a folder, to which the name of the source is added.
+func (f Folder) TakesName(dest string) bool {
+	a, _ := f.ResolveAs(dest, "a")
+	b, _ := f.ResolveAs(dest, "b")
+	return a != b
+}
+
+func (f Folder) file(dest, name string) string {
 	if dest == "" {
-		return filepath.Join(f.current, locator.RemoteName(source))
+		return filepath.Join(f.current, name)
 	}
 	if !filepath.IsAbs(dest) {
 		// A relative path may lead out of the current folder: the user has typed it.
@@ -51,26 +63,26 @@ func (f Folder) file(dest, source string) string {
 			dest += "/"
 		}
 	}
-	return f.named(dest, source)
+	return f.named(dest, name)
 }
 
 // named adds the source's name to a folder.
-func (f Folder) named(path, source string) string {
+func (f Folder) named(path, name string) string {
 	if strings.HasSuffix(path, "/") || f.isFolder(path) {
-		return strings.TrimSuffix(path, "/") + "/" + locator.RemoteName(source)
+		return strings.TrimSuffix(path, "/") + "/" + name
 	}
 	return path
 }
 
 // object adds the source's name to a bucket or a prefix.
-func object(name, source string) string {
-	if !strings.Contains(name, "/") {
-		name += "/"
+func object(key, name string) string {
+	if !strings.Contains(key, "/") {
+		key += "/"
 	}
-	if strings.HasSuffix(name, "/") {
-		return name + locator.RemoteName(source)
+	if strings.HasSuffix(key, "/") {
+		return key + name
 	}
-	return name
+	return key
 }
 
 // CurrentFolder returns the current folder of this process.

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,6 +17,7 @@ import (
 	"godwit/cmd/godwit/submit"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
@@ -225,5 +228,21 @@ func nameOf(source string, from *pb.Endpoint) (string, error) {
 	case locator.SchemeOf(url).TakesHTTPOptions():
 		return locator.RemoteName(url), nil
 	}
-	return filepath.Base(place.Path), nil
+	name := place.Path[strings.LastIndexByte(place.Path, '/')+1:]
+	if name == "" || name == "." || name == ".." || !utf8.ValidString(name) || strings.ContainsFunc(name, chars.Unprintable) {
+		return "", failure.Usagef("the name of the source is not safe as a file name; name the file in DST")
+	}
+	return name, nil
+}
+
+// resolveKeepingName returns the URL of a destination. In a folder, the source keeps its exact name.
+func resolveKeepingName(folder address.Folder, dest string, from *pb.Endpoint) (string, error) {
+	if url, err := folder.ResolveAs(dest, ""); err != nil || !folder.TakesName(dest) {
+		return url, err
+	}
+	name, err := nameOf(from.GetUrl(), from)
+	if err != nil {
+		return "", err
+	}
+	return folder.ResolveAs(dest, name)
 }

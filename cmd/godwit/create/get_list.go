@@ -261,6 +261,10 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	}
 	source, dest := from.GetUrl(), to.GetUrl()
 	destination, err := folder.Resolve(dest, source)
+	keepsName := g.literal && !locator.SchemeOf(source).TakesHTTPOptions()
+	if err == nil && keepsName {
+		destination, err = resolveKeepingName(folder, dest, from)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -276,6 +280,6 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")
-	o.nameless = !o.named && locator.SchemeOf(source).HasHost() && locator.Nameless(source)
+	o.nameless = !o.named && !keepsName && locator.SchemeOf(source).HasHost() && locator.Nameless(source)
 	return o, err
 }
