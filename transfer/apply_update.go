@@ -19,7 +19,7 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	if ev.changesRequest() && m.active() {
 		return m.conflict("change the request of", "pause it first")
 	}
-	headers, err := ev.headers(m.Spec.Headers)
+	headers, err := ev.headers(m.headersFor(ev.Source))
 	if err != nil {
 		return err
 	}
@@ -61,6 +61,21 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.do(Queue{NotBefore: m.NotBefore})
 	}
 	return nil
+}
+
+// headersFor returns the headers that a transfer keeps with a new URL, which is nil if the URL stays
+// the same. Credentials stay with the server that they were given for.
+func (m *machine) headersFor(url *string) []remote.Header {
+	old := m.Spec.Source
+	if m.uploads() {
+		old = m.Spec.Destination
+	}
+	if url == nil || locator.KeepsCredentials(old, *url) {
+		return m.Spec.Headers
+	}
+	return slices.DeleteFunc(slices.Clone(m.Spec.Headers), func(h remote.Header) bool {
+		return remote.IsCredential(h.Name) || h.Name == "Host"
+	})
 }
 
 // checkChange checks a new URL with the headers and network settings that will go with it; nil means

@@ -119,3 +119,14 @@ func NormalizeSource(raw, field string) (string, *errcode.Error) {
 	place, err := ParseLocation(raw, field)
 	return place.String(), err
 }
+
+// KeepsCredentials reports whether the credentials for one URL may be sent to another: both have the
+// same origin, except that the second may add TLS.
+func KeepsCredentials(from, to string) bool {
+	a, errA := Parse(from, "")
+	b, errB := Parse(to, "")
+	if errA != nil || errB != nil || a.Host != b.Host {
+		return false
+	}
+	return a.Scheme.Name == b.Scheme.Name || b.Scheme.TLS && b.Scheme.Name == a.Scheme.Name+"s"
+}

@@ -38,6 +38,7 @@ func newTransferSet(a *cli.App) *cobra.Command {
 		Short: "Change URL, headers, priority, cost policy, rate, start or groups of transfers",
 		Long: `Change transfers that have not ended. URL and headers change only while a transfer
 does not run: pause it first. A header given takes the place of those of its name.
+A URL on another server drops the login and other credentials; give them again.
 From a changed URL a download goes on where it was if the content is the same, and
 begins again otherwise; --url replaces its mirrors too. An upload keeps what the same
 server has of it. An empty --group leaves the group; --completion-group joins another
