@@ -281,10 +281,14 @@ func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*con
 	return &conn{account: to, ftp: session, dialer: d, announced: announced}, nil
 }
 
-// typed gives a type to the refusal of a user name, which package ftp reports as text.
+// typed gives a type to the refusal of a user name, which package ftp reports as text. With
+// explicit TLS, sending the name starts the handshake, whose errors are no refusal.
 func typed(err error) error {
 	var network net.Error
 	if err == nil || codeOf(err) != 0 || errors.As(err, &network) || errors.Is(err, io.EOF) {
+		return err
+	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) || strings.HasPrefix(err.Error(), "tls: ") {
 		return err
 	}
 	return &textproto.Error{Code: ftp.StatusNotLoggedIn, Msg: err.Error()}
