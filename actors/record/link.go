@@ -43,7 +43,7 @@ func (w *Store) ChangeLink(ctx context.Context, name string, change func(link.Sh
 		if _, err = w.WriteOnce(ctx, key, rec.Version, body); err == nil {
 			return shared, nil
 		}
-		if !storage.IsLost(err) {
+		if !isWriteConflict(err) {
 			break
 		}
 	}

@@ -65,7 +65,7 @@ func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remo
 		if _, err = w.WriteOnce(ctx, RemotePrefix+name, version, body); err == nil {
 			return r, nil
 		}
-		if !storage.IsLost(err) {
+		if !isWriteConflict(err) {
 			break
 		}
 	}
@@ -86,7 +86,7 @@ func (w *Store) DeleteRemote(ctx context.Context, name string) error {
 		if err == nil {
 			return nil
 		}
-		if storage.KindOf(err) != storage.ErrMismatch {
+		if kind := storage.KindOf(err); kind != storage.ErrMismatch && kind != storage.ErrConflict {
 			break
 		}
 	}

@@ -114,6 +114,12 @@ func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, 
 	return version, err
 }
 
+// isWriteConflict reports whether a change can be retried on a newly read record: another writer has
+// won, or the store has refused the write because of a concurrent one.
+func isWriteConflict(err error) bool {
+	return storage.IsLost(err) || storage.KindOf(err) == storage.ErrConflict
+}
+
 func writeResult(err error) string {
 	switch {
 	case err == nil:
