@@ -55,7 +55,7 @@ type end struct {
 }
 
 // New returns the Mirror for a run of a normalized spec, whose URLs have passed the access rules. New
-// sends no request.
+// sends no request, and refuses local folders that overlap.
 func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirror, error) {
 	t := &spec.Template
 	to := backend.Location{URL: t.Destination, Headers: t.Headers, Network: t.Network, Account: t.DestinationAccount, Site: t.Site, Admitted: true}
@@ -79,7 +79,7 @@ func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirro
 			return nil, err
 		}
 	}
-	return m, nil
+	return m, checkApart(m.source, m.destination, m.backup)
 }
 
 func newEnd(backends *backend.Resolver, folder backend.Location, followLinks bool) (*end, error) {

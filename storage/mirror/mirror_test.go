@@ -130,6 +130,15 @@ func TestMissingSource(t *testing.T) {
 	}
 }
 
+func TestFoldersThatOverlapThroughALinkAreRefused(t *testing.T) {
+	p := newPair(t, "file", "file")
+	p.from.put("sub/a", "x")
+	must(t, os.Symlink(p.from.folder+"/sub", p.to.folder))
+	if _, err := mirror.New(p.backends, &p.spec, p.spec.Rules(1, time.Now())); err == nil || !strings.Contains(err.Error(), "overlap") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestUnsafeNamesFailAlone(t *testing.T) {
 	p := newPair(t, "s3", "file")
 	for _, name := range []string{"../up", "a", "a/b", "c//d", "ok"} {

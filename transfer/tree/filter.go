@@ -29,7 +29,7 @@ type Filter struct {
 // Check refuses malformed patterns and limits that exclude everything.
 func (f *Filter) Check() *errcode.Error {
 	for _, pattern := range slices.Concat(f.Include, f.Exclude) {
-		if strings.Trim(pattern, "/") == "" || !doublestar.ValidatePattern(pattern) {
+		if strings.Trim(rooted(pattern), "/") == "" || !doublestar.ValidatePattern(pattern) {
 			return errcode.Invalid(errcode.Filter, "filter", "%.80q is not a valid pattern; a backslash escapes [, { and other special characters", pattern)
 		}
 	}
@@ -62,7 +62,7 @@ func (f *Filter) SkipsFolder(path string) bool {
 		return true
 	}
 	return slices.ContainsFunc(f.Exclude, func(pattern string) bool {
-		if folder, found := strings.CutSuffix(pattern, "/**"); found {
+		if folder, found := strings.CutSuffix(rooted(pattern), "/**"); found {
 			pattern = "/" + strings.TrimPrefix(folder, "/")
 		}
 		return matches(pattern, path)
@@ -83,6 +83,14 @@ func (f *Filter) selectsVersion(v *Version, now time.Time) bool {
 	return v.ModTime.IsZero() || (f.MinAge == 0 || age >= f.MinAge) && (f.MaxAge == 0 || age <= f.MaxAge)
 }
 
+// rooted turns ./name into /name.
+func rooted(pattern string) string {
+	if strings.HasPrefix(pattern, "./") {
+		return pattern[1:]
+	}
+	return pattern
+}
+
 func matchesAny(patterns []string, path string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool { return matches(pattern, path) })
 }
@@ -90,7 +98,7 @@ func matchesAny(patterns []string, path string) bool {
 // matches reports whether a pattern matches a path or a folder above it. The path of a folder ends
 // in a slash.
 func matches(pattern, path string) bool {
-	pattern, foldersOnly := strings.CutSuffix(pattern, "/")
+	pattern, foldersOnly := strings.CutSuffix(rooted(pattern), "/")
 	anchored := strings.Contains(pattern, "/")
 	pattern = strings.TrimPrefix(pattern, "/")
 	for start := 0; start < len(path); {
@@ -114,7 +122,7 @@ func matches(pattern, path string) bool {
 
 // mayMatchBelow reports whether a pattern can match a path in a folder.
 func mayMatchBelow(pattern, folder string) bool {
-	pattern = strings.TrimSuffix(pattern, "/")
+	pattern = strings.TrimSuffix(rooted(pattern), "/")
 	if !strings.Contains(pattern, "/") || strings.ContainsAny(pattern, `{[\`) { // these may enclose a slash
 		return true
 	}

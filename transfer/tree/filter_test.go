@@ -10,6 +10,7 @@ func TestPatterns(t *testing.T) {
 		{"*.csv", "a.csv d/e/a.csv x.csv/b", "a.csv.gz csv"},
 		{"/*.csv", "a.csv", "d/a.csv"},
 		{"d/*.csv", "d/a.csv", "a.csv e/d/a.csv d/e/a.csv"},
+		{"./build", "build build/o", "d/build/o"},
 		{"d/**", "d/a d/e/a", "e/d/a dd/a"},
 		{"**/e/*.{csv,txt}", "e/a.csv d/e/a.txt", "e/a.bin"},
 		{".git", ".git .git/config d/.git/x", ".github/x"},

@@ -134,7 +134,7 @@ func (p *planner) step(path string) bool {
 	p.at.After = path
 	p.at.Paths++
 	if p.rules.Filter.SelectsPath(path) {
-		if source != nil {
+		if source != nil && !p.rules.skips(source) {
 			p.at.Listed.Source++
 		}
 		if destination != nil {

@@ -292,3 +292,23 @@ func TestRandomRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestFilteredFilesAreNotDeleted(t *testing.T) {
+	w := newWorld()
+	w.rules.Delete, w.rules.Filter.MaxSize = DeleteAll, 3
+	w.source["a"] = file{"one", epoch}
+	w.destination = map[string]file{"large": {"three", epoch}, "small": {"two", epoch}}
+	if w.run(t); w.outcomes() != "a:new small:deleted" {
+		t.Error(w.outcomes())
+	}
+}
+
+func TestSourceWithOnlyALinkIsEmpty(t *testing.T) {
+	w := newWorld()
+	w.rules.Delete = DeleteAll
+	w.destination["a"] = file{"one", epoch}
+	w.spoil = func([]File) []File { return []File{{Path: "link", Version: Version{Kind: Link}}} }
+	if _, verdict, _ := w.run(t); verdict != Held {
+		t.Errorf("verdict %d", verdict)
+	}
+}

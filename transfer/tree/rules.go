@@ -130,7 +130,7 @@ func (r *Rules) decideExtra(e *Entry) {
 		e.Synced = nil // the file is gone, or somebody else has written it
 	}
 	deletable := r.Delete == DeleteAll || r.Delete == DeleteOwn && e.Synced != nil
-	if d == nil || !deletable || d.Kind == Special || CheckPath(e.Path, false) != nil {
+	if d == nil || !deletable || d.Kind == Special || !r.Filter.selectsVersion(d, r.Started) || CheckPath(e.Path, false) != nil {
 		e.ignore()
 		return
 	}
@@ -141,7 +141,7 @@ func (r *Rules) decideExtra(e *Entry) {
 func (r *Rules) decide(e *Entry, exact bool) {
 	s, d := e.Source, e.Destination
 	switch {
-	case s.Kind == Special, s.Kind == Link && r.Links != LinksKeep:
+	case r.skips(s):
 		e.repeat(Skipped)
 		return
 	case !exact && r.Filter.needsVersion(s): // decided below
@@ -171,6 +171,11 @@ func (r *Rules) decide(e *Entry, exact bool) {
 	default:
 		r.decideKnown(e)
 	}
+}
+
+// skips reports whether a source is of a kind that the sync does not copy.
+func (r *Rules) skips(v *Version) bool {
+	return v.Kind == Special || v.Kind == Link && r.Links != LinksKeep
 }
 
 // mayBeEqual reports whether two files can have the same content.

@@ -214,7 +214,18 @@ func sameServer(a, b locator.Location) bool {
 	return a.Host == b.Host && (a.Scheme.Name == b.Scheme.Name || a.Scheme.OverHTTP() && a.Scheme.Over == b.Scheme.Over)
 }
 
+// mayDeleteSource reports whether a sync deletes in a prefix that contains its source's prefix. Two
+// S3 endpoints may be names of one server.
+func mayDeleteSource(s *Spec) bool {
+	source, _ := locator.ParseFolder(s.Template.Source, "")
+	destination, _ := locator.ParseFolder(s.Template.Destination, "")
+	return s.Delete == DeleteAll && sameServer(source, destination) && source.Path != destination.Path && strings.HasPrefix(source.Path, destination.Path)
+}
+
 func normalizeModes(s *Spec) *errcode.Error {
+	if mayDeleteSource(s) {
+		return errcode.Invalid(errcode.DestInvalid, "delete", "if both endpoints are one server, the destination contains the source; use --delete without =all")
+	}
 	s.Compare, s.IfExists = cmp.Or(s.Compare, CompareVersion), cmp.Or(s.IfExists, request.IfExistsOverwrite)
 	local := locator.SchemeOf(s.Template.Source).IsLocal()
 	bothLocal := local && locator.SchemeOf(s.Template.Destination).IsLocal()
@@ -261,7 +272,7 @@ func normalizeBackupDir(s *Spec) *errcode.Error {
 	switch {
 	case backup.Scheme.Name != destination.Scheme.Name || backup.Host != destination.Host:
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder must be on the server, or in the bucket, of the destination")
-	case overlap(backup, destination), overlap(backup, source) && t.SourceAccount.S3.SameServer(t.DestinationAccount.S3):
+	case overlap(backup, destination), overlap(backup, source):
 		return errcode.Invalid(errcode.DestInvalid, "backup_dir", "the backup folder overlaps the source or the destination; choose a folder beside them")
 	}
 	s.BackupDir = backup.String()

@@ -49,6 +49,10 @@ func TestSpecRefusals(t *testing.T) {
 	}{
 		"destination in source": {func(s *tree.Spec) { s.Template.Destination = "file:///a/b" }, errcode.DestInvalid},
 		"source in destination": {func(s *tree.Spec) { s.Template.Destination = "file:///" }, errcode.DestInvalid},
+		"source at another name of the server": {func(s *tree.Spec) {
+			s.Template.Source, s.Template.Destination, s.Delete = "s3://data/q/in/", "s3://data/q/", tree.DeleteAll
+			s.Template.SourceAccount.S3.Endpoint = "http://127.0.0.1:1"
+		}, errcode.DestInvalid},
 		"web destination":       {func(s *tree.Spec) { s.Template.Destination = "https://example.com/" }, errcode.DestInvalid},
 		"backup in destination": {func(s *tree.Spec) { s.BackupDir = "file:///ab/old" }, errcode.DestInvalid},
 		"backup elsewhere":      {func(s *tree.Spec) { s.BackupDir = "s3://data/old" }, errcode.DestInvalid},

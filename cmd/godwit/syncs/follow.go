@@ -38,6 +38,9 @@ func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) 
 	if secret := m.GetWebhook().GetSecret(); secret != "" {
 		fmt.Fprintf(j.App.Stderr, "The secret that signs the webhook's deliveries: %s\n", secret)
 	}
+	if m.GetProgress().GetFilesTotal() > 0 && !j.Quiet.Quiet {
+		j.App.Warn("resuming an unfinished run: changes to folders that it has already listed are copied by the next run")
+	}
 	return follower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args)}.finish(ctx, m)
 }
 
