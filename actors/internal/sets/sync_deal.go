@@ -86,6 +86,10 @@ func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *err
 		}
 		select {
 		case p := <-planned:
+			for p.err == nil && len(planned) > 0 {
+				d.adopt(&p.run)
+				p = <-planned
+			}
 			if p.err != nil {
 				return p.err
 			}

@@ -69,7 +69,7 @@ func (w *syncWorker) step(ctx context.Context) *errcode.Error {
 	}
 	var planned chan planProgress
 	if !w.run.Planned {
-		planned = make(chan planProgress)
+		planned = make(chan planProgress, maxWindow) // the planner does not wait for the writes of the dealer
 		p := &planner{syncWorker: w, spec: w.specOfRun(), run: w.run, out: planned}
 		panics.Go(ctx, func() { p.planAll(ctx) })
 	}
