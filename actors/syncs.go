@@ -54,9 +54,6 @@ func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (
 // check applies the access rules, and refuses a second sync that deletes in the same place.
 func (s Syncs) check(ctx context.Context, spec *tree.Spec) error {
 	access := s.router.cfg.Access
-	if spec.CompletionGroup != "" {
-		return errcode.Invalid(errcode.Field, "completionGroup", "a sync cannot be a member of a completion group; give it a webhook or a command of its own")
-	}
 	file, err := spec.File("x", &tree.Entry{Path: "x"})
 	if err != nil {
 		return err

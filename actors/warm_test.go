@@ -107,7 +107,7 @@ func TestIdleWarmSetWaitsWithoutTheStore(t *testing.T) {
 		b.createWarmSet(sys, warm.Spec{Every: time.Hour}, "a")
 		settle(5 * time.Second)
 		sys.Abandon()
-		sys = b.node()
+		b.node()
 		settle(5 * time.Second)
 		calls.Store(0)
 		b.source.Change()

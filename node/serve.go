@@ -28,7 +28,7 @@ func (n *Node) openAPI() error {
 		Engine:        n.engine,
 		Cluster:       n.engine,
 		Sets:          n.engine,
-		Syncs:         checkedSyncs{&n.engine.syncs},
+		Syncs:         &n.engine.syncs,
 		Places:        n.listPlace,
 		Remotes:       n.remotes,
 		Spooler:       n.engine,

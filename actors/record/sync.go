@@ -56,7 +56,7 @@ func encodeSyncSpec(s *tree.Spec) *recordpb.SyncSpec {
 		Compare: string(s.Compare), IfExists: string(s.IfExists), Delete: string(s.Delete),
 		MaxDeleteFiles: s.MaxDelete.Files, MaxDeletePercent: s.MaxDelete.Percent, MaxDeleteOff: s.MaxDelete.Off,
 		BackupDir: s.BackupDir, Links: string(s.Links), Perms: s.Perms, DryRun: s.DryRun, Checksums: map[string]string{},
-		EveryNs: int64(s.Every), Cron: s.Cron, Notifications: encodeNotifications(s.Notifications), CompletionGroup: s.CompletionGroup,
+		EveryNs: int64(s.Every), Cron: s.Cron, Notifications: encodeNotifications(s.Notifications),
 	}
 	for path, sum := range s.Checksums {
 		b.Checksums[path] = sum.String()
@@ -78,7 +78,7 @@ func decodeSyncSpec(b *recordpb.SyncSpec) *tree.Spec {
 		MaxDelete: tree.MaxDelete{Files: b.MaxDeleteFiles, Percent: b.MaxDeletePercent, Off: b.GetMaxDeleteOff()},
 		BackupDir: b.GetBackupDir(), Links: tree.LinkMode(b.GetLinks()), Perms: b.GetPerms(), DryRun: b.GetDryRun(),
 		Every: time.Duration(b.GetEveryNs()), Cron: b.GetCron(),
-		Notifications: decodeNotifications(b.GetNotifications()), CompletionGroup: b.GetCompletionGroup(),
+		Notifications: decodeNotifications(b.GetNotifications()),
 	}
 	s.Template.ID = SyncWorkID(s.Name)
 	if len(b.GetChecksums()) > 0 {

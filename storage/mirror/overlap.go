@@ -19,7 +19,7 @@ func checkApart(ends ...*end) error {
 		for _, other := range folders {
 			if strings.HasPrefix(folder, other) || strings.HasPrefix(other, folder) {
 				return errcode.Errorf(errcode.DestInvalid,
-					"source, destination and backup folder must not overlap, and symbolic links make two of them %s and %s", other, folder)
+					"two folders of the sync overlap through a symbolic link: they are %s and %s", other, folder)
 			}
 		}
 		folders = append(folders, folder)

@@ -113,7 +113,7 @@ func (s *Store) Pages(ctx context.Context, table tree.Table, q Query) iter.Seq2[
 		defer func() {
 			cancel()
 			for _, r := range queue {
-				<-r.done
+				<-r.done //nolint:errcheck // nobody wants these pages any more
 			}
 		}()
 		yieldFirst := func() bool {

@@ -60,8 +60,6 @@ type Spec struct {
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
 	Task          *task.Spec
 	Notifications []request.Notification
-	// CompletionGroup waits for the next run; "" for none.
-	CompletionGroup string
 }
 
 // CheckName checks the name of a sync.
@@ -324,11 +322,6 @@ func normalizeEnd(s *Spec) (e *errcode.Error) {
 			return e
 		}
 		s.Task = &normal
-	}
-	if s.CompletionGroup != "" {
-		if e := request.CheckCompletionID(s.CompletionGroup, "completion_group"); e != nil {
-			return e
-		}
 	}
 	s.Notifications, e = request.NormalizeNotifications(s.Notifications)
 	return e

@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -217,7 +216,7 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload) (warm.Outcome, *e
 		}
 	}
 	if w.spec.MaxBytes > 0 && d.size < 0 {
-		spec.Method = http.MethodHead
+		spec.Method = "HEAD"
 		_ = w.try(ctx, func() error { // the download will report the error
 			_, size, err := w.Warm.ReadSource(ctx, spec, 0)
 			if err == nil {

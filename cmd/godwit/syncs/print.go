@@ -98,17 +98,30 @@ func printTable(a *cli.App, w io.Writer, all []*pb.Sync, now time.Time) {
 func printDetails(w io.Writer, m *pb.Sync) {
 	source, destination := ends(m)
 	rows := [][2]string{
-		{"name", m.GetName()}, {"status", status(m)}, {"source", source}, {"destination", destination}, {"options", options(m)},
-		{"schedule", schedule(m)}, {"next run", terminal.Stamp(m.GetNextRunTime())}, {"last success", terminal.Stamp(m.GetSuccessTime())},
-		{"webhook", m.GetWebhook().GetUrl()}, {"exec", m.GetExec()}, {"node", m.GetNode()},
+		{"name", m.GetName()},
+		{"status", status(m)},
+		{"source", source},
+		{"destination", destination},
+		{"options", options(m)},
+		{"schedule", schedule(m)},
+		{"next run", terminal.Stamp(m.GetNextRunTime())},
+		{"last success", terminal.Stamp(m.GetSuccessTime())},
+		{"webhook", m.GetWebhook().GetUrl()},
+		{"exec", m.GetExec()},
+		{"node", m.GetNode()},
 	}
 	if m.GetRun() > 0 {
 		rows = append(rows, [][2]string{
-			{"run", fmt.Sprint(m.GetRun())}, {"started", terminal.Stamp(m.GetRunTime())}, {"finished", terminal.Stamp(m.GetFinishTime())},
-			{"progress", progress.SyncAmount(m.GetProgress())}, {"files", counts(m.GetCounts())},
+			{"run", fmt.Sprint(m.GetRun())},
+			{"started", terminal.Stamp(m.GetRunTime())},
+			{"finished", terminal.Stamp(m.GetFinishTime())},
+			{"progress", progress.SyncAmount(m.GetProgress())},
+			{"files", counts(m.GetCounts())},
 			{"to delete", terminal.CountedIf(int(m.GetPendingDeletions()), "files")},
 			{"not listed", terminal.CountedIf(int(m.GetUnlistedFolders()), "folders")},
-			{"reason", m.GetReason()}, {"error", progress.ErrorText(m.GetError())}, {"task", m.GetTask()},
+			{"reason", m.GetReason()},
+			{"error", progress.ErrorText(m.GetError())},
+			{"task", m.GetTask()},
 		}...)
 	}
 	terminal.Properties(w, rows)

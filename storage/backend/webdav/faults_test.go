@@ -176,14 +176,16 @@ func TestListingsOfOtherServers(t *testing.T) {
 	self := start + entry("/dav/", folder)
 	for document, want := range map[string]string{
 		self + end: "",
+
 		start + entry("https://inside/DAV/b%20c", folder) + entry("/dav", folder) + entry("/dav/100% a", file) + entry("/dav/dav", file) + end: "100% a|b c/|dav",
-		self + refusal("/dav/gone", "404") + entry("/dav/a", file) + end:                                                                       "a",
-		self + entry("/dav/..%2Fa", file) + end:                                                                                                "list.name",
-		self + entry("/dav/a", file) + refusal("/dav/", "507") + end:                                                                           "list.failed",
-		self + refusal("/dav/a", "500") + end:                                                                                                  "list.failed",
-		self + entry("/other/a", file) + end:                                                                                                   "list.failed",
-		self + entry("/dav/a", file):                                                                                                           "list.failed",
-		self + entry("/dav/a", file) + end + "Internal Server Error":                                                                           "list.failed",
+
+		self + refusal("/dav/gone", "404") + entry("/dav/a", file) + end: "a",
+		self + entry("/dav/..%2Fa", file) + end:                          "list.name",
+		self + entry("/dav/a", file) + refusal("/dav/", "507") + end:     "list.failed",
+		self + refusal("/dav/a", "500") + end:                            "list.failed",
+		self + entry("/other/a", file) + end:                             "list.failed",
+		self + entry("/dav/a", file):                                     "list.failed",
+		self + entry("/dav/a", file) + end + "Internal Server Error":     "list.failed",
 		start + end:     "list.failed",
 		"<html></html>": "list.failed",
 	} {

@@ -685,7 +685,6 @@ type SyncSpec struct {
 	Cron             string                 `protobuf:"bytes,23,opt,name=cron,proto3" json:"cron,omitempty"`
 	Task             *TaskSpec              `protobuf:"bytes,24,opt,name=task,proto3" json:"task,omitempty"`
 	Notifications    []*Notification        `protobuf:"bytes,25,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	CompletionGroup  string                 `protobuf:"bytes,26,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -895,13 +894,6 @@ func (x *SyncSpec) GetNotifications() []*Notification {
 	return nil
 }
 
-func (x *SyncSpec) GetCompletionGroup() string {
-	if x != nil {
-		return x.CompletionGroup
-	}
-	return ""
-}
-
 // SyncCall is the request that creates a sync or starts a run.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1036,7 +1028,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\aSyncGap\x12\x16\n" +
 	"\x06folder\x18\x01 \x01(\fR\x06folder\x12%\n" +
 	"\x0eat_destination\x18\x02 \x01(\bR\ratDestination\x12-\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\x8f\b\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\"\xe4\a\n" +
 	"\bSyncSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
 	"\btemplate\x18\x02 \x01(\v2\x16.godwit.record.v1.SpecR\btemplate\x12A\n" +
@@ -1066,8 +1058,7 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\bevery_ns\x18\x16 \x01(\x03R\aeveryNs\x12\x12\n" +
 	"\x04cron\x18\x17 \x01(\tR\x04cron\x12.\n" +
 	"\x04task\x18\x18 \x01(\v2\x1a.godwit.record.v1.TaskSpecR\x04task\x12D\n" +
-	"\rnotifications\x18\x19 \x03(\v2\x1e.godwit.record.v1.NotificationR\rnotifications\x12)\n" +
-	"\x10completion_group\x18\x1a \x01(\tR\x0fcompletionGroup\x1a<\n" +
+	"\rnotifications\x18\x19 \x03(\v2\x1e.godwit.record.v1.NotificationR\rnotifications\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +

@@ -24,7 +24,8 @@ import (
 
 const (
 	// Model and Dataset are the repositories of a Hub. Both have the same files.
-	Model, Dataset = "Org/model", "Org/data"
+	Model   = "Org/model"
+	Dataset = "Org/data"
 	// Token is the only token that a Hub accepts.
 	Token = "hf_test_token"
 	// LFSSize is the size from which files are in LFS and come from the CDN.
