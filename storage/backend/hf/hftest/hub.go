@@ -23,8 +23,9 @@ import (
 )
 
 const (
-	// Model and Dataset are the repositories of a Hub. Both have the same files.
-	Model   = "Org/model"
+	// Model is the model repository of a Hub.
+	Model = "Org/model"
+	// Dataset is the other repository. Both have the same files.
 	Dataset = "Org/data"
 	// Token is the only token that a Hub accepts.
 	Token = "hf_test_token"
