@@ -56,8 +56,7 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 
 // isEmpty lists a folder before it is removed, because some servers remove folders with their content.
 func (x *end) isEmpty(ctx context.Context, folder string) bool {
-	entries := x.Backend.(backend.Lister).List(ctx, x.at(folder+"/"), backend.ListOptions{})
-	for range entries { // an error counts as an entry
+	for range x.Backend.(backend.Lister).List(ctx, x.at(folder+"/"), backend.ListOptions{}) { //nolint:errcheck // an error counts as an entry
 		return false
 	}
 	return true
