@@ -43,7 +43,7 @@ func (bl *balancer) balancing() *admission.Balancing {
 // storeLags reports whether the state store is out of reach or too slow for a move. A node without
 // the store looks idle, and would attract all work.
 func (bl *balancer) storeLags() bool {
-	return bl.owners.Lags(maxStoreLag) || time.Since(bl.guard.LastLate()) < maxStoreLag
+	return bl.owners.Lags(maxStoreLag) || time.Since(bl.guard.LastLate()) < maxStoreLag || bl.cfg.Congested != nil && bl.cfg.Congested()
 }
 
 // giveShards starts to move the shards that can move without harm, and returns the others.

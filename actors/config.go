@@ -78,6 +78,9 @@ type Config struct {
 	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
 	// move no work to such a node.
 	Constrained func() bool
+	// Congested reports whether requests wait for a state store that throttles; it may be nil. No
+	// work moves then, because the new owner's claims would wait too.
+	Congested func() bool
 	// Gossip exchanges loads with the other nodes. Without it, the hash alone places transfers.
 	Gossip admission.Gossip
 	// HostConnections is the limit for connections to one host from all transfers together; 32 by

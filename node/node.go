@@ -345,6 +345,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	cfg.HandoverGrace = handoverGrace
 	cfg.Peers, cfg.OnSelfChanged, cfg.RemoteAddr = n.member, n.member.became, n.member.remoteAddr
 	cfg.Gossip, cfg.Constrained = n.member, n.shortages.Any
+	if client, remote := records.(*statestore.Client); remote {
+		cfg.Congested = client.Congested
+	}
 	return n.startMember(ctx, cfg, clusterID)
 }
 

@@ -11,6 +11,9 @@ const (
 	PriorityLease Priority = iota - 1
 	// PriorityNormal is for requests that a caller or a transfer waits for, such as claims and ends.
 	PriorityNormal
+	// PriorityCreate is for the first record of a transfer, so that a long list does not hold up the
+	// transfers that exist.
+	PriorityCreate
 	// PriorityProgress is for the progress of running transfers.
 	PriorityProgress
 	// PriorityBackground is for requests that nothing waits for, such as reading ended records.

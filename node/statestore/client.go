@@ -36,6 +36,9 @@ func NewClient(store storage.RecordStore) *Client {
 	return &Client{store: store, slots: limiter{limit: maxConcurrency}}
 }
 
+// Congested reports whether requests have recently waited because the store throttles.
+func (c *Client) Congested() bool { return c.slots.congested() }
+
 // send sends a request until the store carries it out, refuses it permanently, or the attempts are
 // used up. The request keeps its slot between attempts, which slows the node down further while
 // the store throttles.

@@ -58,10 +58,14 @@ func TestClientFollowsThrottling(t *testing.T) {
 			return storagetest.Fault{Kind: storage.ErrUnavailable, Delay: latency}
 		})
 		backlog := make(chan time.Duration)
-		go func() { backlog <- createAll(t.Context(), c, "normal", 3000) }()
+		go func() { backlog <- createAll(storage.WithPriority(t.Context(), storage.PriorityCreate), c, "list", 3000) }()
 		time.Sleep(10 * time.Second)
+		if !c.Congested() {
+			t.Error("a backlog is not reported")
+		}
 		for p, limit := range map[storage.Priority]time.Duration{
-			storage.PriorityLease: time.Second, storage.PriorityProgress: 2 * time.Second, storage.PriorityBackground: 3 * time.Second,
+			storage.PriorityLease: time.Second, storage.PriorityNormal: 2 * time.Second,
+			storage.PriorityProgress: 2 * time.Second, storage.PriorityBackground: 3 * time.Second,
 		} {
 			if took := createAll(storage.WithPriority(t.Context(), p), c, fmt.Sprint("p", p), 1); took > limit {
 				t.Errorf("a write of priority %d took %v behind the backlog", p, took)
@@ -74,6 +78,9 @@ func TestClientFollowsThrottling(t *testing.T) {
 		createAll(t.Context(), c, "recovering", 6000)
 		if took := createAll(t.Context(), c, "recovered", 100); took > latency {
 			t.Errorf("100 writes took %v after the throttling has ended", took)
+		}
+		if time.Sleep(congestionMemory); c.Congested() {
+			t.Error("a backlog is reported after its end")
 		}
 	})
 }

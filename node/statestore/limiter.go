@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"sync"
+	"time"
 
 	"godwit/storage"
 )
@@ -13,7 +14,7 @@ const maxConcurrency = 256
 
 // turns has for each priority how often a waiting request is passed over before it is served, so
 // that a long backlog slows down lower priorities without stopping them.
-var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
+var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityCreate: 1, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
 
 // limiter limits the concurrent requests to a store. The limit is halved when the store throttles,
 // and grows by one for each round of requests that succeed, like the congestion window of TCP.
@@ -24,6 +25,8 @@ type limiter struct {
 	// round counts reductions of the limit. Requests sent before a reduction cause no further one.
 	round  int
 	queues [len(turns)]queue
+	// backlog is when requests last waited while the limit was reduced.
+	backlog time.Time
 }
 
 // queue has the waiting requests of one priority, as channels that receive the round.
@@ -77,8 +80,28 @@ func (l *limiter) observe(round int, throttled bool) int {
 	return l.round
 }
 
+// congestionMemory is how long the store counts as congested after a backlog.
+const congestionMemory = 5 * time.Second
+
+// congested reports whether requests have recently waited because the store throttles.
+func (l *limiter) congested() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.noteBacklog()
+	return time.Since(l.backlog) < congestionMemory
+}
+
+func (l *limiter) noteBacklog() {
+	for p := range l.queues {
+		if l.limit < maxConcurrency && l.queues[p].waiting.Len() > 0 {
+			l.backlog = time.Now()
+		}
+	}
+}
+
 // grant gives free slots to waiting requests.
 func (l *limiter) grant() {
+	defer l.noteBacklog()
 	for l.active < int(l.limit) {
 		var next *queue
 		for p := range l.queues {

@@ -12,6 +12,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/actors/record"
 	"godwit/panics"
+	"godwit/storage"
 	"godwit/transfer"
 )
 
@@ -40,7 +41,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 	t.hold(msg, sender)
 	s.scope.Go(ctx, func(c context.Context) any {
 		rec := record.NewTransfer(msg.ID)
-		err := panics.Call(c, func() error { return s.write(c, rec, state, 1) })
+		err := panics.Call(c, func() error { return s.write(storage.WithPriority(c, storage.PriorityCreate), rec, state, 1) })
 		rec.Identify(answer.Snapshot)
 		return &recordWritten{id: msg.ID, rec: rec, answer: answer, err: err}
 	})
