@@ -195,7 +195,11 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 	m.progressed()
 	unrecorded := m.Session.Offset - m.PersistedBytes
-	due := m.c.Now.Sub(m.Persisted) >= max(sendCheckpoint, m.Traits.Checkpoint)
+	interval := max(sendCheckpoint, m.Traits.Checkpoint)
+	if m.Session.Protocol.WritesFiles() { // the next attempt resumes at the recorded offset, not the server's
+		interval = sendCheckpoint
+	}
+	due := m.c.Now.Sub(m.Persisted) >= interval
 	if due || m.closedOnServer() || !m.Session.Protocol.HasSession() && unrecorded >= maxUnrecorded {
 		m.persist()
 	}

@@ -4499,8 +4499,8 @@ components:
         remote:
           $ref: '#/components/schemas/Remote'
         updateMask:
-          $ref: '#/components/schemas/FieldMask'
-          description: Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays.
+          description: Any of url, read_only, user, host_key, ca_certificates, secret, s3.endpoint, s3.region, s3.addressing, s3.profile, s3.unsigned and s3.requester_pays. Names of fields, separated by commas.
+          type: string
       type: object
     UpdateTaskRequest:
       additionalProperties: false

@@ -2,6 +2,7 @@ package openapi
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -177,6 +178,15 @@ func TestGeneratedNames(t *testing.T) {
 	}
 }
 
+func TestReferencesResolve(t *testing.T) {
+	schemas := parse(t).Components.Schemas
+	for _, match := range regexp.MustCompile(`#/components/schemas/(\w+)`).FindAllSubmatch(Document, -1) {
+		if _, found := schemas[string(match[1])]; !found {
+			t.Errorf("%s is not described", match[1])
+		}
+	}
+}
+
 func checkMessage(t *testing.T, doc document, m protoreflect.MessageDescriptor) {
 	t.Helper()
 	got, ok := doc.Components.Schemas[string(m.Name())]
@@ -243,7 +253,7 @@ func checkValue(t *testing.T, got schema, fd protoreflect.FieldDescriptor) {
 		switch fd.Message().FullName() {
 		case "google.protobuf.Timestamp":
 			want = schema{Type: "string", Format: "date-time"}
-		case "google.protobuf.Duration":
+		case "google.protobuf.Duration", "google.protobuf.FieldMask":
 			// JSON Schema's duration is written otherwise.
 			want = schema{Type: "string"}
 		default:

@@ -58,7 +58,9 @@ func TestClientFollowsThrottling(t *testing.T) {
 			return storagetest.Fault{Kind: storage.ErrUnavailable, Delay: latency}
 		})
 		backlog := make(chan time.Duration)
-		go func() { backlog <- createAll(storage.WithPriority(t.Context(), storage.PriorityCreate), c, "list", 3000) }()
+		go func() {
+			backlog <- createAll(storage.WithPriority(t.Context(), storage.PriorityCreate), c, "list", 3000)
+		}()
 		time.Sleep(10 * time.Second)
 		if !c.Congested() {
 			t.Error("a backlog is not reported")

@@ -111,6 +111,8 @@ func reference(message protoreflect.MessageDescriptor) object {
 	switch message.FullName() {
 	case "google.protobuf.Timestamp":
 		return object{"type": "string", "format": "date-time"}
+	case "google.protobuf.FieldMask":
+		return object{"type": "string", "description": "Names of fields, separated by commas."}
 	case "google.protobuf.Duration": // the format "duration" of JSON Schema is ISO 8601
 		return object{"type": "string", "pattern": `^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$`, "description": "Seconds followed by s, such as 3600s."}
 	}
