@@ -18,7 +18,8 @@ type (
 )
 
 // mayMove reports whether a move would interrupt nothing but the given transfers: no delivery of a
-// task, no group, and no transfer that is being published without a slot.
+// task, no group, and no transfer that is being published without a slot. A new record
+// must not be on its way either, because the interrupted transfers would wait for that write.
 func (s *shard) mayMove(resumable []string) Movable {
 	for _, r := range s.entities {
 		if r.pid != nil {
@@ -26,7 +27,7 @@ func (s *shard) mayMove(resumable []string) Movable {
 		}
 	}
 	for id, t := range s.transfers {
-		if t.pid != nil && t.entry.Phase() != transfer.PhaseQueued && !slices.Contains(resumable, id) {
+		if t.writing || t.pid != nil && t.entry.Phase() != transfer.PhaseQueued && !slices.Contains(resumable, id) {
 			return false
 		}
 	}
