@@ -20,6 +20,7 @@ func together(w *world, n int) []*process {
 	w.t.Helper()
 	nodes := w.startMany(n)
 	w.within(convergence, "all see all", func() bool { return all(nodes, names(nodes)) })
+	time.Sleep(time.Second) // until the watchers have connected: a port that was never open is no hint
 	return nodes
 }
 
