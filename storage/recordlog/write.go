@@ -148,12 +148,13 @@ func (l *Log) catchUp(noted uint64) error {
 // reload reads the log from its beginning. The process that renamed the file may
 // have died before it synced the folder, so that is done first. mu is held.
 func (l *Log) reload() error {
+	// The note comes first: a later one may be about a file that has replaced the opened one.
+	noted, _ := l.notes.read()
 	v, err := openView(l.path)
 	if err != nil {
 		return err
 	}
 	v.visit = l.visit
-	noted, _ := l.notes.read()
 	info, err := v.f.Stat()
 	if err == nil {
 		err = l.sys.syncDir(l.root)
