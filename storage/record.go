@@ -40,7 +40,7 @@ func KeysOf(listed []Listed, err error) ([]string, error) {
 //
 // Every method returns a *[Error] when it fails. A write that fails with
 // [ErrUnknown] may have happened: use [Settle]. Implementations never repeat
-// such a write by themselves.
+// such a write automatically.
 type RecordStore interface {
 	// Create writes the body if the key has none. ErrExists when it has one,
 	// ErrConflict when the store could not tell who won.

@@ -22,7 +22,7 @@ import (
 const (
 	// maxAge is how long a node uses a remote without reading its record again.
 	maxAge = 2 * time.Second
-	// refreshTimeout bounds the wait for the state store while an older copy is at hand.
+	// refreshTimeout bounds the wait for the state store while an older copy is cached.
 	refreshTimeout = time.Second
 )
 

@@ -31,7 +31,7 @@ func StoreError(err error) *errcode.Error {
 	case storage.ErrGone:
 		e.Message = "the data folder, which holds all records, was removed while it was in use"
 	case storage.ErrNotFolder:
-		e.Code, e.Message = errcode.PathInvalid, "a part of this path is no folder"
+		e.Code, e.Message = errcode.PathInvalid, "a part of this path is not a folder"
 	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
 		e.Code = errcode.StoreInvalid
 		switch {

@@ -45,7 +45,7 @@ func TestRecent(t *testing.T) {
 		t.Helper()
 		got := r.Report(8, false)
 		if off := got.PerSecond - w.PerSecond; max(off, -off) > 100 {
-			t.Errorf("%d bytes a second, want %d", got.PerSecond, w.PerSecond)
+			t.Errorf("%d bytes per second, want %d", got.PerSecond, w.PerSecond)
 		}
 		if got.PerSecond = w.PerSecond; got != w {
 			t.Errorf("%+v, want %+v", got, w)

@@ -3,7 +3,7 @@ package job
 import (
 	"context"
 	"io"
-	"net/http" //nolint:depguard // its words only: no request is made here
+	"net/http" //nolint:depguard // only for constants; no request is made here
 
 	"github.com/asynkron/protoactor-go/actor"
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net/http" //nolint:depguard // its words only: no request is made here
+	"net/http" //nolint:depguard // only for http.Header; no request is made here
 
 	"github.com/asynkron/protoactor-go/actor"
 

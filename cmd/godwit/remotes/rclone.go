@@ -141,7 +141,7 @@ func (c rcloneConfig) section(name string, aliases int) (*section, error) {
 	return s, s.err
 }
 
-// irrelevant are options that rclone writes by itself or that have no counterpart.
+// irrelevant are options that rclone writes automatically or that have no counterpart.
 var irrelevant = []string{"description", "shell_type", "md5sum_command", "sha1sum_command", "location_constraint", "no_check_bucket", "key_use_agent"}
 
 // alias converts the target of an alias: a local path, or a path in another section.

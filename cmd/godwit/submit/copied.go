@@ -2,7 +2,7 @@ package submit
 
 import (
 	"context"
-	"net/http" //nolint:depguard // its words only: no request is made here
+	"net/http" //nolint:depguard // only for constants; no request is made here
 
 	"godwit/client"
 	"godwit/cmd/godwit/session"

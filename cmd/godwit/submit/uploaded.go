@@ -3,7 +3,7 @@ package submit
 import (
 	"cmp"
 	"context"
-	"net/http" //nolint:depguard // its words only: no request is made here
+	"net/http" //nolint:depguard // only for constants; no request is made here
 	"slices"
 	"time"
 

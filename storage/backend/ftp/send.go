@@ -250,7 +250,7 @@ func shutDown(data *tls.Conn) error {
 	return nil
 }
 
-// abort drops both connections, the control connection first: a data connection that ends by itself
+// abort drops both connections, the control connection first: a data connection that ends first
 // tells the server that the file is complete.
 func (a *attempt) abort() {
 	_ = a.dialer.control.Close()

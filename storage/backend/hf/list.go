@@ -175,7 +175,7 @@ func nextQuery(header http.Header) (string, *errcode.Error) {
 	return "", nil
 }
 
-// isFolder reports whether a path that is no file is a folder.
+// isFolder reports whether a path that is not a file is a folder.
 func (c *Client) isFolder(ctx context.Context, at backend.Location, p locator.RepoPath) (found bool) {
 	_ = c.readTree(ctx, at, p, false, func(backend.Info) bool { // after an error nothing is found
 		found = true
