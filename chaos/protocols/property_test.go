@@ -98,7 +98,11 @@ func (p subject) run(t *testing.T, cases int) {
 		Backends: &backend.Resolver{}, Buffers: buffers,
 		Slots: atOnce, HostConnections: 4 * atOnce, LeaseTimeout: time.Hour, Random: func() float64 { return 0 },
 	}
-	cfg.Backends.Register(backend.Fixed(file.New(files)), "file")
+	local := file.New(files)
+	if p.upload {
+		local.Store = settledFiles{files, w}
+	}
+	cfg.Backends.Register(backend.Fixed(local), "file")
 	address := p.start(w, &cfg)
 	sys, err := actors.Start(t.Context(), cfg)
 	if err != nil {
@@ -185,6 +189,33 @@ func writeSource(s *scenario, path string) error {
 		}
 	}
 	return errors.Join(os.WriteFile(path, s.versions[0], 0o600), os.Chtimes(path, time.Time{}, s.began.Add(-time.Hour)))
+}
+
+// settledFiles opens a source before or after its change, never during the change. A file that is
+// being rewritten is empty or half written for a moment, and an upload that starts and ends within
+// that moment rightly sends this third version. Files that are already open see every step.
+type settledFiles struct {
+	*dir.Objects
+	world *world
+}
+
+func (f settledFiles) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
+	defer f.holdChange(name)()
+	return f.Objects.Stat(ctx, name)
+}
+
+func (f settledFiles) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
+	defer f.holdChange(name)()
+	return f.Objects.Open(ctx, name, offset)
+}
+
+func (f settledFiles) holdChange(name string) (release func()) {
+	s := f.world.scenarioOf(name)
+	if s == nil {
+		return func() {}
+	}
+	s.mu.Lock()
+	return s.mu.Unlock
 }
 
 // transferOnce creates a transfer and returns its last state.
