@@ -1,0 +1,40 @@
+// Package caller carries in a context who made a request, and in which namespace.
+package caller
+
+import (
+	"context"
+
+	"godwit/transfer/namespace"
+)
+
+type (
+	namespaceKey struct{}
+	nameKey      struct{}
+)
+
+// WithNamespace returns a context for work in the namespace ns, which must be a valid name.
+func WithNamespace(ctx context.Context, ns string) context.Context {
+	return context.WithValue(ctx, namespaceKey{}, ns)
+}
+
+// Namespace returns the namespace of a context, and the default namespace if it has none.
+func Namespace(ctx context.Context) string {
+	if ns, _ := ctx.Value(namespaceKey{}).(string); ns != "" {
+		return ns
+	}
+	return namespace.Default
+}
+
+// Qualify returns the qualified form of a plain id in the namespace of a context.
+func Qualify(ctx context.Context, id string) string { return namespace.Qualify(Namespace(ctx), id) }
+
+// WithName returns a context for a request of the named caller.
+func WithName(ctx context.Context, name string) context.Context {
+	return context.WithValue(ctx, nameKey{}, name)
+}
+
+// Name returns the name of the caller of a context, and "" if the caller has none.
+func Name(ctx context.Context) string {
+	name, _ := ctx.Value(nameKey{}).(string)
+	return name
+}

@@ -1,0 +1,70 @@
+// Package namespace says to which team a record belongs, and what the work of that team may use.
+//
+// Inside a node, the id or name of a record is qualified: it carries its namespace. Store keys, shards
+// and maps therefore keep namespaces apart without knowing about them. The API qualifies the ids that
+// it receives and shows plain ids. In the namespace [Default], both forms are the same.
+package namespace
+
+import (
+	"strings"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/errcode"
+)
+
+// Default is the namespace that always exists, and that of all records of earlier versions.
+const Default = "default"
+
+// maxName is the longest name in bytes.
+const maxName = 63
+
+// A qualified id is marker, namespace, separator and plain id. No valid plain id begins with the
+// marker, no namespace contains the separator, and store keys may contain both.
+const (
+	marker    = "_"
+	separator = "."
+)
+
+// CheckName returns an error with the code id.invalid unless name can be the name of a namespace.
+func CheckName(name string) *errcode.Error {
+	if name == "" || len(name) > maxName || !chars.Only(name, "-") || name[0] == '-' || name != strings.ToLower(name) {
+		return errcode.Invalid(errcode.ID, "namespace",
+			"the name of a namespace has 1 to %d lowercase letters, digits and hyphens, and begins with a letter or a digit", maxName)
+	}
+	return nil
+}
+
+// Qualify returns the qualified form of a plain id in the namespace ns, which is a valid name or ""
+// for [Default]. The empty id stays empty. The result belongs to ns whatever id is, so an id from a
+// caller cannot name a record of another namespace.
+func Qualify(ns, id string) string {
+	if ns == "" {
+		ns = Default
+	}
+	if id == "" || ns == Default && !strings.HasPrefix(id, marker) {
+		return id
+	}
+	return marker + ns + separator + id
+}
+
+// Split is the inverse of [Qualify].
+func Split(qualified string) (ns, id string) {
+	if rest, ok := strings.CutPrefix(qualified, marker); ok {
+		if ns, id, ok := strings.Cut(rest, separator); ok && ns != "" && id != "" {
+			return ns, id
+		}
+	}
+	return Default, qualified
+}
+
+// Of returns the namespace of a qualified id.
+func Of(qualified string) string {
+	ns, _ := Split(qualified)
+	return ns
+}
+
+// Plain returns a qualified id as users see it.
+func Plain(qualified string) string {
+	_, id := Split(qualified)
+	return id
+}
