@@ -35,7 +35,9 @@ install -d -m 700 "$root/etc/godwit/keys"
 go build -trimpath -ldflags "-s -w -X main.version=$version" -o "$root/usr/bin/godwit" ./cmd/godwit
 install -m 644 deploy/systemd/godwit.service "$root/lib/systemd/system/godwit.service"
 install -m 644 deploy/systemd/godwit.yaml "$root/etc/godwit/godwit.yaml"
-gzip -9n <docs/operations.md >"$root/usr/share/doc/godwit/operations.md.gz"
+for page in docs/*.md; do
+	gzip -9n <"$page" >"$root/usr/share/doc/godwit/${page#docs/}.gz"
+done
 gzip -9n <CHANGELOG.md >"$root/usr/share/doc/godwit/CHANGELOG.md.gz"
 {
 	printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'

@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	rulesFile      = "prometheus/alerts.yaml"
-	rulesTest      = "prometheus/alerts_test.yaml"
-	configFile     = "prometheus/prometheus.yaml"
-	dashboardFile  = "grafana/dashboard.json"
-	operationsPage = "../docs/operations.md"
+	rulesFile     = "prometheus/alerts.yaml"
+	rulesTest     = "prometheus/alerts_test.yaml"
+	configFile    = "prometheus/prometheus.yaml"
+	dashboardFile = "grafana/dashboard.json"
+	alertsPage    = "../docs/alerts.md"
 )
 
 // rule is an alert as Prometheus reads it.
@@ -205,15 +205,15 @@ func TestMissingMetricsAreNoticed(t *testing.T) {
 
 // Who is woken by a rule is told what it means and what to do.
 func TestAlertsAreExplained(t *testing.T) {
-	page := string(read(t, operationsPage))
+	page := string(read(t, alertsPage))
 	named := map[string]bool{}
 	for _, r := range readRules(t) {
 		named[r.Alert] = true
-		if want := "docs/operations.md#" + strings.ToLower(r.Alert); r.Annotations["runbook"] != want {
+		if want := "docs/alerts.md#" + strings.ToLower(r.Alert); r.Annotations["runbook"] != want {
 			t.Errorf("%s: runbook %q, want %q", r.Alert, r.Annotations["runbook"], want)
 		}
-		if !strings.Contains(page, "\n### "+r.Alert+"\n") {
-			t.Errorf("%s has no section %s", operationsPage, r.Alert)
+		if !strings.Contains(page, "\n## "+r.Alert+"\n") {
+			t.Errorf("%s has no section %s", alertsPage, r.Alert)
 		}
 		if !slices.Contains([]string{"critical", "warning", "info"}, r.Labels["severity"]) {
 			t.Errorf("%s: severity %q", r.Alert, r.Labels["severity"])
@@ -224,9 +224,9 @@ func TestAlertsAreExplained(t *testing.T) {
 			}
 		}
 	}
-	for _, m := range regexp.MustCompile(`(?m)^### (Godwit\w+)$`).FindAllStringSubmatch(page, -1) {
+	for _, m := range regexp.MustCompile(`(?m)^## (Godwit\w+)$`).FindAllStringSubmatch(page, -1) {
 		if !named[m[1]] {
-			t.Errorf("%s explains %s, which is no rule", operationsPage, m[1])
+			t.Errorf("%s explains %s, which is no rule", alertsPage, m[1])
 		}
 	}
 }

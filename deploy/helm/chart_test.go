@@ -160,7 +160,7 @@ func TestPods(t *testing.T) {
 	want("scheme", at(t, container, "startupProbe", "httpGet", "scheme"), "HTTPS")
 	grace, _ := at(t, pod, "terminationGracePeriodSeconds").(int)
 	pause, _ := at(t, container, "lifecycle", "preStop", "sleep", "seconds").(int)
-	// docs/operations.md: a node stops within 25 s.
+	// docs/maintenance.md: a node stops within 25 s.
 	if grace < pause+25 || pause == 0 {
 		t.Errorf("%d s to stop in, of which %d s are a pause", grace, pause)
 	}
@@ -235,13 +235,13 @@ func TestAlerts(t *testing.T) {
 	if len(rules) < 10 {
 		t.Fatalf("%d rules", len(rules))
 	}
-	manual, err := os.ReadFile("../../docs/operations.md")
+	manual, err := os.ReadFile("../../docs/alerts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range rules {
 		name := text(t, r, "alert")
-		if !strings.Contains(string(manual), "\n### "+name+"\n") {
+		if !strings.Contains(string(manual), "\n## "+name+"\n") {
 			t.Errorf("the manual does not say what to do about %s", name)
 		}
 		if expr := text(t, r, "expr"); strings.Contains(expr, `job="godwit"`) {

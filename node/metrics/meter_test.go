@@ -26,7 +26,7 @@ func TestMetricsAreTheDocumentedOnes(t *testing.T) {
 			got = append(got, m[1]+"{"+m[2]+"}")
 		}
 	}
-	page, err := os.ReadFile("../../docs/operations.md")
+	page, err := os.ReadFile("../../docs/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ tls:
     extraDnsNames: []
 
 # The rest of the configuration: any key of godwit serve's file, see
-# docs/operations.md. Those that the chart sets are refused.
+# docs/configuration.md. Those that the chart sets are refused.
 config:
   slots: 32
   memory-budget: 256M
@@ -85,7 +85,7 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Memory: the budget for parts, and about 100 MiB besides; see docs/operations.md.
+# Memory: the budget for parts, and about 100 MiB besides; see docs/sizing.md.
 resources:
   requests:
     cpu: 250m

@@ -1,5 +1,5 @@
 # What is worth waking or telling somebody. Each rule has a paragraph in
-# docs/operations.md that says what it means and what to do; alerts_test.yaml
+# docs/alerts.md that says what it means and what to do; alerts_test.yaml
 # holds series on which it fires and on which it does not. A cluster is one job.
 groups:
   - name: godwit
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: "Prometheus has not reached {{ $labels.instance }} for a minute. Others go on with its transfers; fewer slots are left."
-          runbook: docs/operations.md#godwitnodedown
+          runbook: docs/alerts.md#godwitnodedown
 
       - alert: GodwitMemberLost
         expr: max by (job, state) (godwit_cluster_members{state=~"SUSPECT|DEAD"}) > 0
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: "{{ $value }} members are {{ $labels.state }}"
           description: "A node sees members that do not answer, for longer than a restart takes."
-          runbook: docs/operations.md#godwitmemberlost
+          runbook: docs/alerts.md#godwitmemberlost
 
       - alert: GodwitMembersDisagree
         expr: max by (job) (godwit_cluster_members{state="ALIVE"}) != min by (job) (godwit_cluster_members{state="ALIVE"})
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: "The nodes do not see the same members"
           description: "Some nodes count {{ $value }} members that are alive and others fewer: the network between them is cut or leaky."
-          runbook: docs/operations.md#godwitmembersdisagree
+          runbook: docs/alerts.md#godwitmembersdisagree
 
       - alert: GodwitStateWritesFail
         expr: |
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: "Writes to the state store fail"
           description: "More than one write in a hundred fails or ends without an answer. Without the store a node suspends its transfers after 5 s."
-          runbook: docs/operations.md#godwitstatewritesfail
+          runbook: docs/alerts.md#godwitstatewritesfail
 
       - alert: GodwitDiskFills
         expr: godwit_disk_free_bytes < 2^30 or predict_linear(godwit_disk_free_bytes[1h], 4 * 3600) < 0
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "{{ $labels.folder }} of {{ $labels.instance }} fills up"
           description: "Less than 1 GiB is left, or the folder will be full in four hours."
-          runbook: docs/operations.md#godwitdiskfills
+          runbook: docs/alerts.md#godwitdiskfills
 
       - alert: GodwitStateStoreSlow
         expr: histogram_quantile(0.95, sum by (job, le) (rate(godwit_state_write_seconds_bucket[5m]))) > 1
@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: "The state store is slow"
           description: "One write in twenty takes {{ $value | humanizeDuration }} or longer. Nodes suspend their transfers when it takes 5 s."
-          runbook: docs/operations.md#godwitstatestoreslow
+          runbook: docs/alerts.md#godwitstatestoreslow
 
       - alert: GodwitFencedWrites
         expr: |
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "Records are written by two owners"
           description: "{{ $value | humanize }} writes were refused in 15 minutes because another owner has the record, although no transfer changed its owner."
-          runbook: docs/operations.md#godwitfencedwrites
+          runbook: docs/alerts.md#godwitfencedwrites
 
       - alert: GodwitTakeovers
         expr: sum by (job) (increase(godwit_takeovers_total{reason="death"}[15m])) > 0
@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: "Nodes die"
           description: "{{ $value | humanize }} transfers were taken over from dead nodes in 15 minutes."
-          runbook: docs/operations.md#godwittakeovers
+          runbook: docs/alerts.md#godwittakeovers
 
       - alert: GodwitTakeoverSlow
         expr: histogram_quantile(0.95, sum by (job, le) (increase(godwit_takeover_seconds_bucket[30m]))) > 30
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: "Transfers stand still for long when they change owners"
           description: "One in twenty took {{ $value | humanizeDuration }} until it ran again."
-          runbook: docs/operations.md#godwittakeoverslow
+          runbook: docs/alerts.md#godwittakeoverslow
 
       - alert: GodwitTransfersFail
         expr: sum by (job) (increase(godwit_transfers_ended_total{state="FAILED"}[15m])) > 0
@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: "Transfers fail"
           description: "About {{ $value | humanize }} transfers failed in 15 minutes."
-          runbook: docs/operations.md#godwittransfersfail
+          runbook: docs/alerts.md#godwittransfersfail
 
       # A host that was not used before has a new series, of which increase() misses the start.
       - alert: GodwitHostFails
@@ -107,7 +107,7 @@ groups:
         annotations:
           summary: "{{ $labels.host }} fails"
           description: "About {{ $value | humanize }} requests to {{ $labels.host }} failed in 15 minutes, and so did several transfers."
-          runbook: docs/operations.md#godwithostfails
+          runbook: docs/alerts.md#godwithostfails
 
       - alert: GodwitHostThrottles
         expr: max by (job, host) (increase(godwit_host_throttled_seconds_total{host!="other"}[30m])) > 900
@@ -115,7 +115,7 @@ groups:
         annotations:
           summary: "{{ $labels.host }} throttles transfers"
           description: "{{ $labels.host }} asked to be left alone for {{ $value | humanizeDuration }} of the last 30 minutes. Transfers from and to it wait."
-          runbook: docs/operations.md#godwithostthrottles
+          runbook: docs/alerts.md#godwithostthrottles
 
       - alert: GodwitQueueGrows
         expr: |
@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: "More transfers come than run"
           description: "Transfers have been waiting for two hours, and more and more of them."
-          runbook: docs/operations.md#godwitqueuegrows
+          runbook: docs/alerts.md#godwitqueuegrows
 
       - alert: GodwitStandsStill
         expr: |
@@ -137,7 +137,7 @@ groups:
         annotations:
           summary: "{{ $value }} transfers run and no byte moves"
           description: "Nothing has been received or sent for a quarter of an hour, although transfers run."
-          runbook: docs/operations.md#godwitstandsstill
+          runbook: docs/alerts.md#godwitstandsstill
 
       - alert: GodwitRefetches
         expr: |
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "Much is fetched again"
           description: "More than a fifth of what was fetched in an hour had been fetched before."
-          runbook: docs/operations.md#godwitrefetches
+          runbook: docs/alerts.md#godwitrefetches
 
       - alert: GodwitGroupsFail
         expr: sum by (job) (increase(godwit_group_triggers_total{result="failed"}[15m])) > 0
@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: "Completion groups end without their task"
           description: "{{ $value | humanize }} groups could not be completed in 15 minutes: too many of their members failed or were canceled."
-          runbook: docs/operations.md#godwitgroupsfail
+          runbook: docs/alerts.md#godwitgroupsfail
 
       - alert: GodwitDeliveriesFail
         expr: |
@@ -167,7 +167,7 @@ groups:
         annotations:
           summary: "A receiver does not take background tasks"
           description: "More deliveries failed than arrived. They are repeated, and dead letters in the end."
-          runbook: docs/operations.md#godwitdeliveriesfail
+          runbook: docs/alerts.md#godwitdeliveriesfail
 
       - alert: GodwitSyncOverdue
         expr: sum by (job) (godwit_syncs_overdue) > 0
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "{{ $value }} scheduled syncs have not succeeded in time"
           description: "They were due twice since their last success."
-          runbook: docs/operations.md#godwitsyncoverdue
+          runbook: docs/alerts.md#godwitsyncoverdue
 
       - alert: GodwitVersionsDiffer
         expr: count by (job) (count by (job, version) (godwit_build_info)) > 1
@@ -185,7 +185,7 @@ groups:
         annotations:
           summary: "The nodes are of {{ $value }} versions"
           description: "An upgrade stopped half-way two hours ago."
-          runbook: docs/operations.md#godwitversionsdiffer
+          runbook: docs/alerts.md#godwitversionsdiffer
 
       - alert: GodwitFilesRunOut
         expr: process_open_fds{job="godwit"} > 0.8 * process_max_fds{job="godwit"}
@@ -194,4 +194,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has nearly all files open that it may"
           description: "{{ $value }} files and connections are open, more than four fifths of the limit."
-          runbook: docs/operations.md#godwitfilesrunout
+          runbook: docs/alerts.md#godwitfilesrunout
