@@ -34,6 +34,8 @@ tags:
   - description: RemoteService keeps remotes in the state store.
     name: RemoteService
   - name: SyncService
+  - description: TeamService keeps namespaces, tokens and bindings in the state store.
+    name: TeamService
   - name: WarmService
 paths:
   /godwit.v1.ClusterService/CordonNode:
@@ -1009,6 +1011,255 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - TaskService
+  /godwit.v1.TeamService/CreateBinding:
+    post:
+      description: Creates a binding in the namespace of the call, or returns the equal binding that exists.
+      operationId: CreateBinding
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateBindingRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Binding'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/CreateNamespace:
+    post:
+      description: 'Idempotent by name: fails with namespace.exists if the namespace has other settings. Roots that do not exist are created.'
+      operationId: CreateNamespace
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateNamespaceRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Namespace'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/CreateToken:
+    post:
+      description: Creates a token in the namespace of the call. Fails with token.exists if a token of that name has not expired.
+      operationId: CreateToken
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateTokenRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Token'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/DeleteBinding:
+    post:
+      operationId: DeleteBinding
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/DeleteBindingRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DeleteBindingResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/DeleteNamespace:
+    post:
+      description: Removes a namespace with its tokens and bindings. Fails with namespace.in_use while the namespace owns anything else.
+      operationId: DeleteNamespace
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/DeleteNamespaceRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DeleteNamespaceResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/GetCaller:
+    post:
+      description: Describes the caller. Every authenticated caller may call it.
+      operationId: GetCaller
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetCallerRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Caller'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/GetNamespace:
+    post:
+      operationId: GetNamespace
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetNamespaceRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Namespace'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/ListBindings:
+    post:
+      description: Selects bindings as ListTokens selects tokens.
+      operationId: ListBindings
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListBindingsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListBindingsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/ListNamespaces:
+    post:
+      description: Lists the namespaces that the caller may select.
+      operationId: ListNamespaces
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListNamespacesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListNamespacesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/ListTokens:
+    post:
+      description: Lists the tokens of the namespace that the header Godwit-Namespace names. Without the header, the role "root" gets all tokens.
+      operationId: ListTokens
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListTokensRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListTokensResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/RevokeToken:
+    post:
+      description: Removes a token. All nodes refuse it and end its streams within 10 seconds.
+      operationId: RevokeToken
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RevokeTokenRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RevokeTokenResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
+  /godwit.v1.TeamService/UpdateNamespace:
+    post:
+      operationId: UpdateNamespace
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UpdateNamespaceRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Namespace'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - TeamService
   /godwit.v1.TransferService/AcknowledgeTransfer:
     post:
       description: Says that the end of a transfer was noticed; of one that has not ended, refused with state.conflict.
@@ -1727,6 +1978,42 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/namespaces:
+    get:
+      description: Calls ListNamespaces.
+      operationId: fetchNamespaces
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListNamespacesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
+  /v1/namespaces/{name}:
+    get:
+      description: Calls GetNamespace.
+      operationId: fetchNamespace
+      parameters:
+        - in: path
+          name: name
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Namespace'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
   /v1/nodes:
     get:
       description: Calls ListNodes.
@@ -2175,6 +2462,21 @@ paths:
           $ref: '#/components/responses/Failure'
       tags:
         - Reading
+  /v1/whoami:
+    get:
+      description: Calls GetCaller.
+      operationId: fetchCaller
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Caller'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Failure'
+      tags:
+        - Reading
 components:
   parameters:
     watch:
@@ -2239,6 +2541,35 @@ components:
           description: Without query and userinfo.
           type: string
       type: object
+    Binding:
+      description: Binding gives a role to the OIDC tokens that match it.
+      properties:
+        createTime:
+          description: Output only.
+          format: date-time
+          readOnly: true
+          type: string
+        group:
+          description: A value of the issuer's groups claim.
+          type: string
+        id:
+          description: Output only.
+          readOnly: true
+          type: string
+        issuer:
+          description: The name of an issuer in the configuration of the nodes.
+          type: string
+        namespace:
+          description: 'Output only: the namespace of the call that created the binding, or empty for the roles "monitor" and "operator".'
+          readOnly: true
+          type: string
+        role:
+          description: As in Token.
+          type: string
+        subject:
+          description: A pattern for the claim "sub", in which * matches any text. Subject, group or both must be set, and a token must match all that are set.
+          type: string
+      type: object
     BulkTransfersRequest:
       additionalProperties: false
       properties:
@@ -2288,6 +2619,33 @@ components:
           type: object
       type: object
       x-go-name: BulkTransfersAnswer
+    Caller:
+      description: Caller describes who makes a call.
+      properties:
+        expireTime:
+          description: Absent if the credential does not expire.
+          format: date-time
+          type: string
+        methods:
+          description: The methods that the caller may call in the namespace, such as "TransferService/GetTransfer". BulkTransfers allows an action to those who may call the method for a single transfer.
+          items:
+            type: string
+          type: array
+        name:
+          description: '"root" for a token of --api-token-file, NAMESPACE/NAME for a token of a namespace, NAME for a token of the cluster, ISSUER:SUBJECT for an OIDC token, and "api" without authentication.'
+          type: string
+        namespace:
+          description: The namespace of this call.
+          type: string
+        namespaces:
+          description: The namespaces that the caller may select, in order.
+          items:
+            type: string
+          type: array
+        role:
+          description: 'The caller''s highest role in the namespace: a role of Token, or "root".'
+          type: string
+      type: object
     CancelSyncRequest:
       additionalProperties: false
       properties:
@@ -2442,6 +2800,12 @@ components:
         name:
           type: string
       type: object
+    CreateBindingRequest:
+      additionalProperties: false
+      properties:
+        binding:
+          $ref: '#/components/schemas/Binding'
+      type: object
     CreateCompletionGroupRequest:
       additionalProperties: false
       properties:
@@ -2456,6 +2820,12 @@ components:
       properties:
         group:
           $ref: '#/components/schemas/Group'
+      type: object
+    CreateNamespaceRequest:
+      additionalProperties: false
+      properties:
+        namespace:
+          $ref: '#/components/schemas/Namespace'
       type: object
     CreateRemoteRequest:
       additionalProperties: false
@@ -2474,6 +2844,18 @@ components:
           type: boolean
         sync:
           $ref: '#/components/schemas/Sync'
+      type: object
+    CreateTokenRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        role:
+          type: string
+        ttl:
+          description: How long the token is valid; without it, the token does not expire. Seconds followed by s, such as 3600s.
+          pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
+          type: string
       type: object
     CreateTransferRequest:
       additionalProperties: false
@@ -2528,6 +2910,15 @@ components:
         warmSet:
           $ref: '#/components/schemas/WarmSet'
       type: object
+    DeleteBindingRequest:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+      type: object
+    DeleteBindingResponse:
+      type: object
+      x-go-name: DeleteBindingAnswer
     DeleteCompletionGroupRequest:
       additionalProperties: false
       properties:
@@ -2546,6 +2937,15 @@ components:
     DeleteGroupResponse:
       type: object
       x-go-name: DeleteGroupAnswer
+    DeleteNamespaceRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    DeleteNamespaceResponse:
+      type: object
+      x-go-name: DeleteNamespaceAnswer
     DeleteRemoteRequest:
       additionalProperties: false
       properties:
@@ -2795,6 +3195,9 @@ components:
           type: string
           writeOnly: true
       type: object
+    GetCallerRequest:
+      additionalProperties: false
+      type: object
     GetCompletionGroupRequest:
       additionalProperties: false
       properties:
@@ -2802,6 +3205,12 @@ components:
           type: string
       type: object
     GetGroupRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    GetNamespaceRequest:
       additionalProperties: false
       properties:
         name:
@@ -3037,6 +3446,18 @@ components:
           format: date-time
           type: string
       type: object
+    ListBindingsRequest:
+      additionalProperties: false
+      type: object
+    ListBindingsResponse:
+      properties:
+        bindings:
+          description: In the order of their creation.
+          items:
+            $ref: '#/components/schemas/Binding'
+          type: array
+      type: object
+      x-go-name: ListBindingsAnswer
     ListCompletionGroupsRequest:
       additionalProperties: false
       properties:
@@ -3128,6 +3549,18 @@ components:
           type: array
       type: object
       x-go-name: ListLinksAnswer
+    ListNamespacesRequest:
+      additionalProperties: false
+      type: object
+    ListNamespacesResponse:
+      properties:
+        namespaces:
+          description: In the order of their names.
+          items:
+            $ref: '#/components/schemas/Namespace'
+          type: array
+      type: object
+      x-go-name: ListNamespacesAnswer
     ListNodesRequest:
       additionalProperties: false
       type: object
@@ -3242,6 +3675,18 @@ components:
           type: array
       type: object
       x-go-name: ListTasksAnswer
+    ListTokensRequest:
+      additionalProperties: false
+      type: object
+    ListTokensResponse:
+      properties:
+        tokens:
+          description: In the order of their namespaces and names.
+          items:
+            $ref: '#/components/schemas/Token'
+          type: array
+      type: object
+      x-go-name: ListTokensAnswer
     ListTransfersRequest:
       additionalProperties: false
       properties:
@@ -3355,6 +3800,44 @@ components:
             - AFTER
             - PLAY_FROM_HERE
           type: string
+      type: object
+    Namespace:
+      description: Namespace owns transfers, syncs, groups, tasks, warm sets and remotes. A call selects its namespace with the header Godwit-Namespace. The namespace "default" always exists.
+      properties:
+        commands:
+          description: Names of the nodes' commands that tasks may run. Not for "default".
+          items:
+            type: string
+          type: array
+        createTime:
+          description: Output only.
+          format: date-time
+          readOnly: true
+          type: string
+        egressAllow:
+          description: Networks that are allowed besides public addresses, in CIDR form. Not for "default".
+          items:
+            type: string
+          type: array
+        maxQueued:
+          format: int32
+          type: integer
+        maxRunning:
+          description: Limits of running and of waiting transfers; 0 means no limit.
+          format: int32
+          type: integer
+        name:
+          description: 1 to 63 of [a-z0-9-], beginning with a letter or digit.
+          type: string
+        roots:
+          description: Absolute paths of the namespace's folders. They lie within the file roots of the nodes and do not overlap those of another namespace. Not for "default".
+          items:
+            type: string
+          type: array
+        weight:
+          description: 'The share of slots and connections, relative to other namespaces: 1 to 1000; 1 when 0.'
+          format: int32
+          type: integer
       type: object
     Network:
       description: Network says how the server is reached.
@@ -3725,6 +4208,15 @@ components:
         id:
           type: string
       type: object
+    RevokeTokenRequest:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+      type: object
+    RevokeTokenResponse:
+      type: object
+      x-go-name: RevokeTokenAnswer
     RunSyncRequest:
       additionalProperties: false
       properties:
@@ -4222,6 +4714,31 @@ components:
             - DEAD_LETTER
           type: string
       type: object
+    Token:
+      description: Token is a stored credential with a role. Only its hash is kept.
+      properties:
+        createTime:
+          format: date-time
+          type: string
+        createdBy:
+          type: string
+        expireTime:
+          description: Absent if the token does not expire.
+          format: date-time
+          type: string
+        name:
+          description: 1 to 64 of [A-Za-z0-9._-], beginning with a letter or digit. Unique in its namespace; tokens of the cluster share their names with those of "default".
+          type: string
+        namespace:
+          description: Empty for the roles "monitor" and "operator".
+          type: string
+        role:
+          description: '"viewer", "writer", "admin", "monitor" or "operator".'
+          type: string
+        secret:
+          description: The bearer token. Only the response of CreateToken has it.
+          type: string
+      type: object
     Transfer:
       description: Transfer moves one object from a source to a destination.
       properties:
@@ -4491,6 +5008,15 @@ components:
         strictOrder:
           type: boolean
         timetable:
+          type: string
+      type: object
+    UpdateNamespaceRequest:
+      additionalProperties: false
+      properties:
+        namespace:
+          $ref: '#/components/schemas/Namespace'
+        updateMask:
+          description: Any of roots, egress_allow, commands, weight, max_running and max_queued. Names of fields, separated by commas.
           type: string
       type: object
     UpdateRemoteRequest:

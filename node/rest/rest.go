@@ -58,6 +58,9 @@ var routes = []route{
 	{"/v1/remotes/{name}", godwitv1connect.RemoteServiceGetRemoteProcedure, "name"},
 	{"/v1/nodes", godwitv1connect.ClusterServiceListNodesProcedure, ""},
 	{"/v1/nodes/{name}", godwitv1connect.ClusterServiceGetNodeProcedure, "name"},
+	{"/v1/whoami", godwitv1connect.TeamServiceGetCallerProcedure, ""},
+	{"/v1/namespaces", godwitv1connect.TeamServiceListNamespacesProcedure, ""},
+	{"/v1/namespaces/{name}", godwitv1connect.TeamServiceGetNamespaceProcedure, "name"},
 }
 
 // New returns the handler of all paths that begin with Prefix.
