@@ -10,7 +10,7 @@ import (
 func newCompletionScript(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion-script bash|zsh|fish",
-		Short: "Write a script that makes a shell complete commands and flags",
+		Short: "Print a shell completion script",
 		Example: `  source <(godwit completion-script bash)
   godwit completion-script fish > ~/.config/fish/completions/godwit.fish`,
 		ValidArgs: []string{"bash", "zsh", "fish"},

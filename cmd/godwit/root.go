@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/create"
 	"godwit/cmd/godwit/demo"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/help"
 	"godwit/cmd/godwit/nodes"
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/remotes"
@@ -25,12 +26,11 @@ import (
 func newRoot(a *cli.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "godwit",
-		Short: "Move big files in the background, and do not let go of them",
-		Long: `godwit downloads and uploads big files and survives whatever happens meanwhile:
-the same command, run again after any crash, goes on where it was.`,
+		Short: "Download, upload and sync files, and resume after any crash",
+		Long: `godwit downloads, uploads and syncs files over HTTP(S), S3, SFTP, FTP and WebDAV. After an
+interruption or a crash, run the same command again to resume.`,
 		Example: `  godwit get https://example.com/big.iso
-  godwit get https://example.com/big.iso s3://bucket/big.iso
-  godwit put big.iso https://example.com/uploads/big.iso
+  godwit put big.iso s3://bucket/images/
   godwit sync s3://bucket/2026/ /srv/data/
   godwit serve --file-root /srv/files
   godwit transfer ls --server http://127.0.0.1:7480`,
@@ -43,7 +43,7 @@ the same command, run again after any crash, goes on where it was.`,
 		Args: cobra.ArbitraryArgs,
 	}
 	// Not cobra's own flag: its template has the linker keep every method of the program.
-	version := root.Flags().BoolP("version", "v", false, "version for godwit")
+	version := root.Flags().BoolP("version", "v", false, "show the version")
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case *version:
@@ -54,6 +54,7 @@ the same command, run again after any crash, goes on where it was.`,
 		}
 		return cmd.Help()
 	}
+	help.Install(root, func() int { return a.Columns(a.Stdout) })
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)

@@ -52,7 +52,7 @@ func thisBuild() build {
 func newVersion(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Show the version of this program",
+		Short: "Show the version",
 		Args:  cli.Arguments(0, 0),
 		RunE: func(*cobra.Command, []string) error {
 			return a.Print(thisBuild(), func(w io.Writer) { fmt.Fprintln(w, thisBuild()) })

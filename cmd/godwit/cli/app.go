@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 	"time"
 
 	"golang.org/x/term"
@@ -53,6 +54,21 @@ func (a *App) Warn(text string) { fmt.Fprintln(a.Stderr, "godwit: warning: "+ter
 func IsTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// Columns returns the width for text on a stream: that of the variable COLUMNS, else that of the
+// terminal, else 0.
+func (a *App) Columns(stream any) int {
+	value, _ := a.Lookup("COLUMNS")
+	if columns, err := strconv.Atoi(value); err == nil && columns > 0 {
+		return columns
+	}
+	if f, ok := stream.(*os.File); ok {
+		if columns, _, err := term.GetSize(int(f.Fd())); err == nil {
+			return columns
+		}
+	}
+	return 0
 }
 
 // Colored tells whether words on the stream may have colours; see

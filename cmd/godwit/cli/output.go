@@ -21,7 +21,7 @@ const (
 // AddOutput adds the flag that chooses the format.
 func (a *App) AddOutput(cmd *cobra.Command) {
 	a.Format = Table
-	option.AddWord(cmd, &a.Format, "output", "o", "format of results on standard output", Table, JSON, YAML)
+	option.AddWord(cmd, &a.Format, "output", "o", "format of the results", Table, JSON, YAML)
 }
 
 // Print writes a message, or another value, as JSON or YAML, or calls table.

@@ -38,16 +38,17 @@ func NewCopy(a *cli.App) *cobra.Command {
 	c := &copyCommand{get: getCommand{Job: submit.Job{App: a}, warned: map[string]bool{}, literal: true}}
 	cmd := &cobra.Command{
 		Use:   "cp SRC DST",
-		Short: "Copy a file between any two places, and resume when run again",
-		Long: `Copy the file SRC to DST. Each is a path, REMOTE:PATH, NAME@HOST:PATH for SFTP,
-or a URL that starts with
-` + locator.Prefixes(locator.Scheme.Known) + `.
+		Short: "Copy a file between any two places; run again to resume",
+		Long: `Copy the file SRC to DST. Each is a path, a URL, REMOTE:PATH, or USER@HOST:PATH for SFTP. After an
+interruption or a crash, run the same command again to resume.
+
+A URL starts with ` + locator.Prefixes(locator.Scheme.Known) + `.
 A DST that ends in a slash is a folder, in which the file keeps its name. A SRC
 of - is standard input, a DST of - is standard output.
 
-The same command resumes after an interruption or a crash. Nothing is stored on
-the way if the source has a size, ranges and a version; any other source is
-spooled before it is sent to a server. Inside one S3 server, the server copies.
+The file is streamed if the source has a size, byte ranges and a version; any other
+source is stored in a temporary file before it is sent to a server. A copy within
+one S3 server is a server-side copy.
 
 The options are those of get if DST is a path or in S3, and otherwise those of
 put. With two servers, give each login in its URL, or with --source-user and
@@ -64,8 +65,8 @@ or --dest- form of the option takes precedence.`,
 			return c.get.RunWithTimeout(cmd.Context(), func(ctx context.Context) error { return c.run(ctx, args[0], args[1]) })
 		},
 	}
-	c.get.spec.specFlags.add(cmd, "HTTP method for the destination if it is on a server, and otherwise for the source")
-	addIfExists(cmd, &c.get.spec.ifExists, "what to do when the destination exists (default fail; an HTTP server decides itself)")
+	c.get.spec.specFlags.add(cmd, "HTTP `method` for the destination if that is a server, and otherwise for the source")
+	addIfExists(cmd, &c.get.spec.ifExists, "what to do if the destination exists (default fail; over HTTP the server decides)")
 	c.get.Add(cmd)
 	c.downloadOnly = flagsAddedBy(cmd, c.get.addFileFlags, c.get.spec.addOwn)
 	c.uploadOnly = slices.DeleteFunc(flagsAddedBy(cmd, c.upload.addOwn), func(name string) bool { return name == "part-size" })

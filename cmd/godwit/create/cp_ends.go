@@ -26,18 +26,18 @@ type endFlags struct {
 func (f *endFlags) add(cmd *cobra.Command, prefix, noun string) {
 	f.prefix, f.noun = prefix+"-", noun
 	usage := func(flag, value string) string {
-		return strings.TrimSpace("--" + flag + " " + value + " for the " + noun + " alone")
+		return strings.TrimSpace("--" + flag + " " + value + " for the " + noun + " only")
 	}
 	f.names = flagsAddedBy(cmd, func(cmd *cobra.Command) {
 		fs := cmd.Flags()
-		fs.StringVar(&f.own.user, f.prefix+"user", "", usage("user", "`NAME:PASSWORD`"))
-		fs.StringArrayVar(&f.headers, f.prefix+"header", nil, usage("header", "`'Name: value'`")+" (repeat)")
+		fs.StringVar(&f.own.user, f.prefix+"user", "", usage("user", "`USER:PASSWORD`"))
+		fs.StringArrayVar(&f.headers, f.prefix+"header", nil, usage("header", "`'Name: value'`")+" (repeatable)")
 		fs.StringVar(&f.own.proxy, f.prefix+"proxy", "", usage("proxy", "`URL`"))
 		fs.StringVar(&f.own.caFile, f.prefix+"cacert", "", usage("cacert", "`file`"))
 		fs.StringVar(&f.own.certFile, f.prefix+"cert", "", usage("cert", "`file`"))
 		fs.StringVar(&f.own.keyFile, f.prefix+"key", "", usage("key", "`file`"))
 		fs.StringVar(&f.own.hostKey, f.prefix+"host-key", "", usage("host-key", "`fingerprint`"))
-		fs.BoolVar(&f.own.insecure, f.prefix+"insecure-tls", false, "--insecure-tls for the "+noun+" alone")
+		fs.BoolVar(&f.own.insecure, f.prefix+"insecure-tls", false, "--insecure-tls for the "+noun+" only")
 	})
 }
 

@@ -60,17 +60,17 @@ type downloadFlags struct {
 }
 
 func (f *downloadFlags) add(cmd *cobra.Command) {
-	f.specFlags.add(cmd, "HTTP method (default GET, or POST with --body)")
-	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail)")
+	f.specFlags.add(cmd, "HTTP `method` (default GET, or POST with --body)")
+	addIfExists(cmd, &f.ifExists, "what to do if the destination exists (default fail)")
 	f.addOwn(cmd)
 }
 
 // addOwn adds the flags that no upload has.
 func (f *downloadFlags) addOwn(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.body, "body", "", "`file` to send as the request body, - for standard input; a file:// or s3:// URL is read by the server")
-	fs.StringArrayVar(&f.mirrors, "mirror", nil, "further `URL` of the same content (repeat)")
-	fs.StringArrayVar(&f.s3Headers, "s3-header", nil, "store a result in S3 with `'Name: value'`, such as 'x-amz-storage-class: GLACIER_IR' (repeat)")
+	fs.StringVar(&f.body, "body", "", "send this `file` as the request body; - for standard input; the node reads a file:// or s3:// URL")
+	fs.StringArrayVar(&f.mirrors, "mirror", nil, "another `URL` of the same file (repeatable)")
+	fs.StringArrayVar(&f.s3Headers, "s3-header", nil, "store the S3 object with the header `'Name: value'`, such as 'x-amz-storage-class: GLACIER_IR' (repeatable)")
 	addPlainFlags(fs, f.plain, plainDownloadFlags)
 }
 
@@ -85,26 +85,26 @@ func existsPolicy(word string) pb.ExistsPolicy_IfExists {
 func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs := cmd.Flags()
 	f.set, f.plain = fs, &pb.Transfer{}
-	fs.StringVar(&f.id, "id", "", "id of the transfer (default: derived from source and destination)")
+	fs.StringVar(&f.id, "id", "", "`ID` of the transfer (default: derived from source and destination)")
 	fs.StringVarP(&f.method, "method", "X", "", method)
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable)")
 	f.network.add(cmd)
 	f.places.AddFlags(cmd)
-	fs.StringVar(&f.checksum, "checksum", "", "what the content must be: `sha256:HEX`; also sha512, sha384, sha1 or md5")
-	option.AddWord(cmd, &f.digest, "digest", "", "compute this digest of the content", "sha256")
-	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting transfers", "low", "default", "high")
-	option.AddWord(cmd, &f.cost, "cost-policy", "", "over which networks it may run", "default", "unrestricted-only", "always")
-	fs.Int32SliceVar(&f.recoverable, "recoverable", nil, "HTTP `status` that pauses instead of failing (repeat)")
+	fs.StringVar(&f.checksum, "checksum", "", "expected checksum, as `sha256:HEX`; also sha512, sha384, sha1, md5")
+	option.AddWord(cmd, &f.digest, "digest", "", "compute and report this checksum of the file", "sha256")
+	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use; unrestricted-only avoids metered links", "default", "unrestricted-only", "always")
+	fs.Int32SliceVar(&f.recoverable, "recoverable", nil, "pause instead of failing on this HTTP `status` (repeatable)")
 	fs.Lookup("recoverable").DefValue = "" // not "[]"
-	fs.StringVar(&f.resolver, "resolver", "", "`URL` that is asked for another URL or headers after a --recoverable status")
-	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs what is asked (default: one is made)")
-	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "fail when nobody attends to a --recoverable status in this time (default 168h)")
-	fs.Var(&f.limitRate, "limit-rate", "bytes per second for each transfer, such as 10M (default no limit)")
+	fs.StringVar(&f.resolver, "resolver", "", "after a --recoverable status, request a new URL or headers from this `URL`")
+	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs requests to --resolver (default: a new secret)")
+	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
 	f.start.Add(fs)
 	addPlainFlags(fs, f.plain, plainTransferFlags)
-	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "tries in a row that may fail without progress")
-	fs.StringArrayVar(&f.labels, "label", nil, "label `key=value` (repeat)")
-	fs.StringArrayVar(&f.notify, "notify", nil, "message at the end, `'CHANNEL:SUCCESS|FAILURE'`, such as 'log:{id} is there|{id}: {error}' (repeat)")
+	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "maximum number of consecutive retries without progress")
+	fs.StringArrayVar(&f.labels, "label", nil, "add the label `key=value` (repeatable)")
+	fs.StringArrayVar(&f.notify, "notify", nil, "send a `message` when the transfer ends, as 'CHANNEL:SUCCESS|FAILURE', such as 'log:{id} is done|{id}: {error}' (repeatable)")
 }
 
 // build makes the request for one source and destination.

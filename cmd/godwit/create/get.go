@@ -53,40 +53,39 @@ func NewGet(a *cli.App) *cobra.Command {
 	g := &getCommand{Job: submit.Job{App: a}, warned: map[string]bool{}}
 	cmd := &cobra.Command{
 		Use:   "get URL... [DEST]",
-		Short: "Download files, and go on where it was when run again",
-		Long: `Download URL, which may be s3://bucket/key or REMOTE:PATH, to DEST: a path,
-file:///path, s3://bucket/key, or REMOTE:PATH in S3 or in a local folder.
-Without DEST, or with a folder, the name is the last segment of
-the URL or, where that says nothing, what the server calls the file. Several URLs
-go to one folder.
+		Short: "Download files; run again to resume",
+		Long: `Download URL to DEST, which is a path, s3://bucket/key or REMOTE:PATH. Without DEST the file goes to
+the current folder. After an interruption or a crash, run the same command again to resume.
 
-A command for the same destination, run again after an interruption or a crash, goes
-on where it was, with a renewed link, another token or host too; when the result is
-already in place it says so. Without --server this process does the work; several
-commands on one data folder share one node.
+If DEST is a folder, the file is named after the last segment of the URL or, if that is not a usable
+name, by the server. Several URLs go to one folder. REMOTE:PATH as DEST must be in S3 or in a local
+folder.
 
-With -r the files in a folder are downloaded into DEST. A URL of SFTP, FTP, WebDAV, S3
-or hf:// may have the wildcards *, ? and [], unless a file has exactly that name. Both
-are one run of 'godwit sync' that deletes nothing.
+A download to the same destination also resumes with a renewed link, another token or another host.
+If the file is already complete, the command says so. Without --server this process does the work,
+and commands that use the same data folder share one node.
 
-With --continue or --continue-from only the rest is fetched of what a browser, curl or
-wget has begun. The last 64 KiB of it are compared with the server's, and a declared
-checksum with the whole; with a checksum --continue is the default.
+With -r the files in a folder are downloaded into DEST. An SFTP, FTP, WebDAV, S3 or hf:// URL may
+contain the wildcards *, ? and [], unless a file has exactly that name. Both forms are one run of
+'godwit sync' that deletes nothing.
 
-A URL or file that ends in .meta4 or .metalink is a Metalink: mirrors, sizes and
-checksums come from it, and --checksum is checked as well. Lists (-i) have one URL a
-line, as text or as a table, or are JSON.`,
+--continue and --continue-from resume a partial file left by a browser, curl or wget. godwit compares
+its last 64 KiB with the server's, and the whole file with the expected checksum. With a checksum,
+--continue is the default.
+
+A URL or file that ends in .meta4 or .metalink is a Metalink, which provides mirrors, sizes and
+checksums; --checksum is verified as well. A list (-i) is text with one URL per line, a table or JSON.`,
 		Example: `  godwit get https://example.com/big.iso
+  godwit get https://example.com/big.iso --checksum-file https://example.com/SHA256SUMS
+  godwit get -i urls.txt downloads/
   godwit get https://example.com/a.iso https://example.com/b.iso -P /srv/images
   godwit get https://example.com/big.iso --checksum sha512:0fa4…
-  godwit get https://example.com/big.iso --checksum-file https://example.com/SHA256SUMS
   godwit get https://example.com/latest.db --if-newer
   godwit get https://example.com/big.iso --continue-from ~/Downloads/big.iso.part
-  godwit get -i urls.txt downloads/
   godwit get -r https://example.com/pub/ mirror/
   godwit get 'sftp://example.com/out/*.csv' incoming/
   godwit get https://example.com/big.tar.gz -O - | tar xz
-  godwit get --server http://127.0.0.1:7480 --detach https://example.com/big.iso s3://bucket/big.iso`,
+  godwit get https://example.com/big.iso s3://bucket/big.iso --server http://127.0.0.1:7480 --detach`,
 		Args: cli.Arguments(0, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g.spec.retriesGiven = cmd.Flags().Changed("retries")
@@ -98,11 +97,11 @@ line, as text or as a table, or are JSON.`,
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVarP(&g.out, "out", "O", "", "destination, the same as DEST; - for standard output")
-	fs.StringVarP(&g.folder, "directory-prefix", "P", "", "`folder` for the results, made when there is none")
-	fs.StringVarP(&g.input, "input-file", "i", "", "`file` or URL with one download a line, URL or URL<TAB>DEST, a table or a Metalink; - for standard input")
-	fs.StringVar(&g.base, "base", "", "`URL` that relative URLs in the input file are resolved against")
-	fs.BoolVarP(&g.recursive, "recursive", "r", false, "download all files in the folder URL, and in its subfolders, into DEST")
+	fs.StringVarP(&g.out, "out", "O", "", "save to this `path`, like DEST; - for standard output")
+	fs.StringVarP(&g.folder, "directory-prefix", "P", "", "save files in this `folder`, which is created if needed")
+	fs.StringVarP(&g.input, "input-file", "i", "", "download the URLs listed in this `file` or URL, one per line, each with an optional tab and DEST; - for standard input")
+	fs.StringVar(&g.base, "base", "", "resolve relative URLs in the input file against this `URL`")
+	fs.BoolVarP(&g.recursive, "recursive", "r", false, "download a folder and its subfolders into DEST")
 	g.addFileFlags(cmd)
 	g.spec.add(cmd)
 	g.Add(cmd)
@@ -112,10 +111,10 @@ line, as text or as a table, or are JSON.`,
 // addFileFlags adds the flags that concern the result of a download.
 func (g *getCommand) addFileFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&g.sums, "checksum-file", "", "`file` or URL with the checksums of the results, such as SHA256SUMS")
-	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace a destination that exists if the server has another version")
-	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "go on from the file that another program has left at the destination")
-	fs.StringVar(&g.partial, "continue-from", "", "`file` with the first bytes, which another program has left")
+	fs.StringVar(&g.sums, "checksum-file", "", "verify against this checksum `file` or URL, such as SHA256SUMS")
+	fs.BoolVar(&g.OnlyNewer, "if-newer", false, "replace an existing file if it has changed on the server")
+	fs.BoolVarP(&g.ContinueFile, "continue", "c", false, "resume a partial file left by a browser, curl or wget")
+	fs.StringVar(&g.partial, "continue-from", "", "resume from this partial `file`, left by another program")
 }
 
 func (g *getCommand) run(ctx context.Context, args []string) error {

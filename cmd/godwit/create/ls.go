@@ -58,10 +58,10 @@ if some folders could not be read.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), a, args[0]) },
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&l.request.Recursive, "recursive", "r", false, "list the files of all folders below, and no folders")
-	fs.StringVar(&l.request.After, "after", "", "begin after this `path`, to resume a listing")
-	fs.BoolVar(&l.request.SortFirst, "sort-first", false, "read the whole listing before the first line, for S3 servers that do not sort")
-	fs.StringArrayVarP(&l.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
+	fs.BoolVarP(&l.request.Recursive, "recursive", "r", false, "list the files in all subfolders, and omit the folders")
+	fs.StringVar(&l.request.After, "after", "", "start after this `path`, to resume a listing")
+	fs.BoolVar(&l.request.SortFirst, "sort-first", false, "read the whole listing before printing, for S3 servers that do not sort")
+	fs.StringArrayVarP(&l.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable)")
 	l.network.add(cmd)
 	l.places.AddFlags(cmd)
 	l.target.Add(cmd)

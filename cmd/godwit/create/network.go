@@ -43,17 +43,17 @@ type networkFlags struct {
 
 func (f *networkFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVarP(&f.proxy, "proxy", "x", "", "`URL` of a proxy, http://, https:// or socks5://, with NAME:PASSWORD@ if it wants them (default: that of http_proxy, https_proxy, ftp_proxy, sftp_proxy or all_proxy)")
-	fs.BoolVar(&f.proxyInsecure, "proxy-insecure", false, "accept any certificate of an https:// proxy: whoever is in between can read the proxy's password")
-	fs.StringVar(&f.noProxy, "no-proxy", "", "`hosts`, domains and networks that are reached without a proxy, separated by commas; * is all (default: those of no_proxy)")
-	fs.StringVarP(&f.user, "user", "u", "", "`NAME:PASSWORD` for the URL's server (default: those in the URL or in ~/.netrc)")
-	fs.StringVar(&f.cookieFile, "load-cookies", "", "`file` with cookies, as curl -c and wget --save-cookies write it; each server gets only its own")
-	fs.StringVar(&f.caFile, "cacert", "", "PEM `file` with authorities that are trusted besides those of the system")
-	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a certificate, for a URL's server that asks for one")
-	fs.DurationVar(&f.firstByte, "first-byte-timeout", 0, "how long the URL's server may take to begin its answer, 2h for example (default 15m)")
-	fs.StringVar(&f.keyFile, "key", "", "PEM `file` with its key (default: it is in the same file); for sftp:// the private key (default: those that ssh uses)")
-	fs.StringVar(&f.hostKey, "host-key", "", "`fingerprint` of an SFTP server's host key, SHA256:… (default: it must be in ~/.ssh/known_hosts)")
-	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "accept any certificate of the URL's server: whoever is in between can read and change everything")
+	fs.StringVarP(&f.proxy, "proxy", "x", "", "use the proxy at this `URL`: http://, https:// or socks5://, with an optional USER:PASSWORD@ (default: from http_proxy, https_proxy, ftp_proxy, sftp_proxy or all_proxy)")
+	fs.BoolVar(&f.proxyInsecure, "proxy-insecure", false, "do not verify the certificate of an https:// proxy; anyone on the network path can read the proxy password")
+	fs.StringVar(&f.noProxy, "no-proxy", "", "comma-separated `hosts`, domains and networks to reach without a proxy; * for all (default: from no_proxy)")
+	fs.StringVarP(&f.user, "user", "u", "", "log in as `USER:PASSWORD` (default: from the URL or ~/.netrc)")
+	fs.StringVar(&f.cookieFile, "load-cookies", "", "read cookies from this `file`, as written by curl -c or wget --save-cookies")
+	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
+	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server")
+	fs.DurationVar(&f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
+	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP (default: the keys that ssh uses), or for --cert (default: the --cert file)")
+	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
+	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
 }
 
 // load reads files and the environment. Servers get only what the command line names: proxies and

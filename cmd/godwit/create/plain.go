@@ -18,15 +18,15 @@ type plainFlag struct {
 // plainTransferFlags belong to downloads and uploads, plainDownloadFlags to downloads alone.
 var (
 	plainTransferFlags = []plainFlag{
-		{"group", "transfer group whose order and limit apply; created if it does not exist", func(t *pb.Transfer) any { return &t.Group }, nil},
-		{"completion-group", "completion group that waits for the transfer; must exist and not be enabled", func(t *pb.Transfer) any { return &t.CompletionGroup }, nil},
-		{"while-attached", "run only while a client follows the transfer; see 'godwit transfer watch'", func(t *pb.Transfer) any { return &t.WhileAttached }, nil},
+		{"group", "add the transfer to the group with this `name`, which is created if needed", func(t *pb.Transfer) any { return &t.Group }, nil},
+		{"completion-group", "add the transfer to the completion group with this `ID`, which must exist and not be enabled yet", func(t *pb.Transfer) any { return &t.CompletionGroup }, nil},
+		{"while-attached", "run only while a client watches the transfer; see 'godwit transfer watch'", func(t *pb.Transfer) any { return &t.WhileAttached }, nil},
 		{"connections", "maximum number of connections (default automatic)", func(t *pb.Transfer) any { return &t.Connections }, nil},
 	}
 	plainDownloadFlags = []plainFlag{
-		{"remote-time", "give the file the time that it has on the server", func(t *pb.Transfer) any { return &t.RemoteTime }, []condition{notStdout, toFile}},
-		{"random-access", "fetch first what readers request; see 'godwit transfer open'", func(t *pb.Transfer) any { return &t.RandomAccess }, nil},
-		{"no-share", "fetch everything from the source, even if another transfer fetches the same URL", func(t *pb.Transfer) any { return &t.NoShare }, nil},
+		{"remote-time", "set the file's modification time to that on the server", func(t *pb.Transfer) any { return &t.RemoteTime }, []condition{notStdout, toFile}},
+		{"random-access", "download the ranges that readers request first; see 'godwit transfer open'", func(t *pb.Transfer) any { return &t.RandomAccess }, nil},
+		{"no-share", "download from the source even if another transfer downloads the same URL", func(t *pb.Transfer) any { return &t.NoShare }, nil},
 	}
 )
 

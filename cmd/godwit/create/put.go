@@ -55,11 +55,11 @@ type uploadFlags struct {
 }
 
 func (f *uploadFlags) add(cmd *cobra.Command) {
-	f.specFlags.add(cmd, "HTTP method (default PUT; POST for a form and --protocol post)")
+	f.specFlags.add(cmd, "HTTP `method` (default PUT; POST for a form and for --protocol post)")
 	fs := cmd.Flags()
-	fs.StringArrayVarP(&f.form, "form", "F", nil, "part of a form: `name=value`, name=@path for a file, name=<path for the text in one; may end with ;type=MEDIATYPE and ;filename=NAME (repeat)")
-	fs.BoolVar(&f.related, "form-related", false, "send the parts as multipart/related; their names may be empty")
-	addIfExists(cmd, &f.ifExists, "what to do when the destination exists (default fail; an HTTP server decides itself)")
+	fs.StringArrayVarP(&f.form, "form", "F", nil, "add a form field: `name=value`, name=@path to attach a file, or name=<path to read the value from a file; may end with ;type=MEDIATYPE and ;filename=NAME (repeatable)")
+	fs.BoolVar(&f.related, "form-related", false, "send the form as multipart/related, in which field names may be empty")
+	addIfExists(cmd, &f.ifExists, "what to do if the destination exists (default fail; over HTTP the server decides)")
 	f.addOwn(cmd)
 }
 
@@ -70,15 +70,15 @@ func (f *uploadFlags) addOwn(cmd *cobra.Command) {
 	for i, p := range remote.Protocols {
 		words[i] = string(p)
 	}
-	option.AddWord(cmd, &f.protocol, "protocol", "", "how the bytes are carried (default auto: the server is asked)", words...)
-	fs.StringVar(&f.key, "idempotency-key", "", "`key` by which the server notices a repetition; it makes a POST safe to repeat")
-	fs.BoolVar(&f.repeatUnsafe, "repeat-unsafe", false, "repeat a request that may have been carried out, although it may then be so twice")
-	fs.BoolVar(&f.digestHeaders, "digest-headers", false, "send the SHA-256 along, in Content-Digest and Repr-Digest (put, post, ietf) or Upload-Checksum (tus)")
-	fs.BoolVar(&f.expect, "expect", false, "ask for leave with Expect: 100-continue before the content is sent")
-	fs.StringArrayVar(&f.allowedHosts, "allow-upload-host", nil, "another `server`, such as https://upload.example.com, to which the URL's server may send content and headers on (repeat)")
-	fs.StringVar(&f.presigned, "presigned", "", "JSON `file` with the signed URLs for s3-presigned: partUrls, completeUrl, abortUrl and objectUrl")
-	fs.Var(&f.partSize, "part-size", "bytes of one request, such as 16M, where there are several (default automatic)")
-	fs.BoolVar(&f.inPlace, "inplace", false, "write to an SFTP or FTP server under the final name, for servers that refuse renames or take files away when they are closed")
+	option.AddWord(cmd, &f.protocol, "protocol", "", "upload protocol (default auto: ask the server)", words...)
+	fs.StringVar(&f.key, "idempotency-key", "", "send this idempotency `key`, which makes a POST safe to retry")
+	fs.BoolVar(&f.repeatUnsafe, "repeat-unsafe", false, "retry a request even if the server may already have processed it")
+	fs.BoolVar(&f.digestHeaders, "digest-headers", false, "send the SHA-256 in Content-Digest and Repr-Digest (put, post, ietf) or Upload-Checksum (tus)")
+	fs.BoolVar(&f.expect, "expect", false, "send Expect: 100-continue and wait before sending the body")
+	fs.StringArrayVar(&f.allowedHosts, "allow-upload-host", nil, "allow the server to redirect the upload and its headers to this `origin`, such as https://upload.example.com (repeatable)")
+	fs.StringVar(&f.presigned, "presigned", "", "JSON `file` with the signed URLs for --protocol s3-presigned: partUrls, completeUrl, abortUrl and objectUrl")
+	fs.Var(&f.partSize, "part-size", "size of each part of an upload in parts, such as 16M (default automatic)")
+	fs.BoolVar(&f.inPlace, "inplace", false, "write directly to the final name, for SFTP and FTP servers that refuse renames or move files away when they are closed")
 }
 
 // NewPut makes the command that uploads.
@@ -86,35 +86,31 @@ func NewPut(a *cli.App) *cobra.Command {
 	p := &putCommand{Job: submit.Job{App: a}}
 	cmd := &cobra.Command{
 		Use:   "put [SRC...] URL",
-		Short: "Upload files or a form, and go on where it was when run again",
-		Long: `Upload SRC to URL. SRC is a path, file:///path, s3://bucket/key, or - for standard
-input, which is kept whole before anything is sent. URL is that of the file to be,
-the one at which the server makes uploads (tus, ietf, gcs), s3://bucket/key, ftp(s)://HOST/path,
-or sftp://NAME@HOST/path, also written NAME@HOST:path.
-With --form there is no SRC: the parts given make a multipart body.
+		Short: "Upload files or a form; run again to resume",
+		Long: `Upload SRC to URL, which is http(s)://, s3://, sftp://, ftp(s)://, webdav(s):// or USER@HOST:PATH.
+If URL ends in a slash, you can upload several files and whole folders. After an interruption or a
+crash, run the same command again to resume.
 
-At a URL that ends in a slash files keep their names, so that several go there, and
-folders with all that is in them. Of FOLDER/ only the content goes there.
+SRC is a path, s3://bucket/key, or - for standard input, which is stored in a temporary file before
+it is sent. URL is the target file, or the upload endpoint for tus, ietf and gcs. As in rsync, FOLDER
+creates that folder below URL, and FOLDER/ uploads only its contents. With --form there is no SRC:
+the fields make a multipart body.
 
-The same command, run again after an interruption or a crash, goes on where it
-was, as far as the server lets it; when everything has arrived it says so. What
-the server answered is read with godwit transfer cat. Without --server this
-process does the work; with it the files are those of the server's machine.
+If the upload is already complete, the command says so. To read the server's response, use
+'godwit transfer cat'. Without --server this process does the work; with --server, SRC is a path on
+the server's machine.
 
-Protocols: auto asks the server with OPTIONS, and takes tus or ietf where these
-are offered, otherwise put, or post for a form. put and post send everything in
-one request, and begin again when it is cut off. The others go on from what the
-server has: tus, ietf, gcs (a resumable session of Google Cloud Storage),
-content-range (PUTs of parts), and s3-presigned (a multipart upload whose URLs
-are in the file of --presigned).
+The protocol auto sends OPTIONS and uses tus or ietf if the server offers them; otherwise it uses put,
+or post for a form. put and post send one request, and start over if it is interrupted. The other
+protocols resume: tus, ietf, gcs (a resumable session of Google Cloud Storage), content-range (a PUT
+for each part) and s3-presigned (a multipart upload with the URLs from --presigned).
 
-A POST that may have been carried out is not made again, not even by the same
-command, without an --idempotency-key or --repeat-unsafe.`,
+A POST that the server may have processed is not sent again, even by the same command, unless you pass
+--idempotency-key or --repeat-unsafe.`,
 		Example: `  godwit put big.iso https://example.com/uploads/big.iso
-  godwit put big.iso https://tus.example.com/files/ --protocol tus
-  godwit put big.iso s3://bucket/images/
   godwit put big.iso bob@files.example.com:incoming/
-  godwit put a.jpg b.jpg holiday https://example.com/photos/
+  godwit put a.jpg b.jpg holiday s3://bucket/photos/
+  godwit put big.iso https://tus.example.com/files/ --protocol tus
   godwit put --form title=Holiday --form 'file=@film.mp4;type=video/mp4' https://example.com/form
   godwit put --server http://127.0.0.1:7480 --detach /srv/files/big.iso https://example.com/big.iso
   tar c folder | godwit put - https://example.com/folder.tar`,
@@ -129,7 +125,7 @@ command, without an --idempotency-key or --repeat-unsafe.`,
 			return p.run(cmd.Context(), args)
 		},
 	}
-	cmd.Flags().StringVarP(&p.input, "input-file", "i", "", "`file` with one path a line, and its name at the destination after a tab; - for standard input")
+	cmd.Flags().StringVarP(&p.input, "input-file", "i", "", "upload the paths listed in this `file`, one per line, each with an optional tab and destination name; - for standard input")
 	p.spec.add(cmd)
 	p.Add(cmd)
 	return cmd

@@ -39,13 +39,14 @@ type syncCommand struct {
 func NewSync(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sync SRC DST",
-		Short: "Copy what has changed in a folder, bucket or server, and resume when run again",
-		Long: `Copy the content of the folder SRC into the folder DST, with or without slashes at their ends.
-Each is a path, REMOTE:PATH, NAME@HOST:PATH for SFTP, or a URL. Write ./ls for a folder that has
-the name of a command.
+		Short: "Copy what has changed in a folder or bucket; run again to resume",
+		Long: `Copy new and changed files from the folder SRC into the folder DST. Each is a path, a URL,
+REMOTE:PATH, or USER@HOST:PATH for SFTP. Nothing is deleted without --delete.
 
-The same command resumes after an interruption or a crash, and later copies only what has changed.
-Changed options apply to the same sync. Nothing is deleted without --delete.
+Trailing slashes make no difference. Write ./ls for a folder that has the name of a command.
+
+After an interruption or a crash, run the same command again to resume. Later runs copy only what has
+changed. If you change the options, they apply to the same sync.
 
 The exit code is 0 if DST has everything that was selected, 4 if SRC does not exist, 5 if
 deletions wait for approval, and 7 if files failed or folders could not be listed.`,
@@ -70,14 +71,13 @@ deletions wait for approval, and 7 if files failed or folders could not be liste
 	}
 	cmd.AddCommand(newSyncCreate(a))
 	cmd.AddCommand(syncs.Commands(a)...)
-	cmd.SetUsageFunc(cli.WrappedUsage)
 	return cmd
 }
 
 func newSyncCreate(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME SRC DST",
-		Short: "Create a sync with a name and, on a server, a schedule",
+		Short: "Create a named sync, optionally with a schedule",
 		Long: `Create a sync with a name. A server starts the first run immediately, or with --cron at the first
 scheduled time. Without --server, start each run with 'godwit sync run NAME'.`,
 		Example: `  godwit sync create photos ~/photos/ s3://backup/photos/
@@ -93,7 +93,7 @@ scheduled time. Without --server, start each run with 'godwit sync run NAME'.`,
 	a.AddOutput(cmd)
 	cmd.Flags().Var(&every, "every", "time from the start of one run to the next, such as 6h or 7d")
 	cmd.Flags().StringVar(&cron, "cron", "", "schedule as a cron `expression`: '0 3 * * *' is every day at 3:00")
-	cmd.Flags().BoolVar(&replace, "replace", false, "give an existing sync these settings; its index stays")
+	cmd.Flags().BoolVar(&replace, "replace", false, "replace the settings of an existing sync and keep its index")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		served := len(c.get.Target.Servers) > 0
 		switch {
@@ -135,15 +135,15 @@ func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
 	c := &syncCommand{get: getCommand{Job: submit.Job{App: a}}}
 	f, fs := &c.get.spec, cmd.Flags()
 	f.set, f.plain = fs, &pb.Transfer{}
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat)")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable)")
 	f.network.add(cmd)
 	f.places.AddFlags(cmd)
 	c.source.add(cmd, "source", "source")
 	c.destination.add(cmd, "dest", "destination")
-	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting work", "low", "default", "high")
-	fs.Var(&f.limitRate, "limit-rate", "bytes per second for the whole run, such as 10M (default no limit)")
-	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "attempts in a row that may fail without progress")
-	fs.StringVar(&c.get.sums, "checksum-file", "", "`file` or URL with checksums of paths below SRC, as sha256sum writes them")
+	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for the whole run, such as 10M")
+	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "maximum number of consecutive retries without progress")
+	fs.StringVar(&c.get.sums, "checksum-file", "", "verify against this checksum `file` or URL, in the format of sha256sum, with paths relative to SRC")
 	c.flags.add(cmd)
 	return c
 }

@@ -59,23 +59,20 @@ func New(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Watch downloads survive a kill -9",
-		Long: `See the main job done in about ten seconds: several nodes, each in a process of
-its own, download files from a server inside this command. The node that has
-most of the downloads is killed with kill -9 half-way; the others take them over
-and go on where it was, while their own downloads go on undisturbed. Then every
-file is compared with its origin, and what had to be fetched twice is counted.
-The downloads are one completion group: when all have ended, a webhook is called,
-once, here. Meanwhile the nodes sync a folder, which is compared too.
+		Long: `Start several nodes and kill one of them while they download. The other nodes take over its
+downloads and resume them. The demo takes about ten seconds.
 
-With --ui the same can be watched in a browser. It then takes half a minute, and the
-nodes that are left run until you press Ctrl-C.
+Each node is a process of its own and downloads from a server inside this command. The node with the
+most downloads gets kill -9 halfway. Afterwards every file is compared with its source, and the bytes
+that were downloaded twice are counted. The downloads form a completion group, which calls a webhook
+once when all have ended. Meanwhile the nodes sync a folder, which is compared too.
 
-With --nodes 1 there is nobody to take over: the node is started again on the
-same data folder, and goes on by itself.
+With --ui you can watch in a browser. The demo then takes half a minute, and the remaining nodes run
+until you press Ctrl-C. With --nodes 1 the killed node is restarted on the same data folder and
+resumes its downloads.
 
-Nothing is needed and nothing is left: the network is 127.0.0.1, the files and
-the nodes' state are in a temporary folder. The exit code is 0 only if
-everything held.`,
+The demo uses only 127.0.0.1 and a temporary folder, which it removes. The exit code is 0 only if all
+checks pass.`,
 		Example: `  godwit demo
   godwit demo --nodes 5 --transfers 8 --size 256MiB
   godwit demo --ui
@@ -85,11 +82,11 @@ everything held.`,
 	}
 	fs := cmd.Flags()
 	d.size = 64 * mebibyte
-	fs.IntVar(&d.nodes, "nodes", 3, "nodes to start; with 1 the killed one is started again")
-	fs.IntVar(&d.transfers, "transfers", 4, "files to download at a time")
+	fs.IntVar(&d.nodes, "nodes", 3, "number of nodes; with 1 the killed node is restarted")
+	fs.IntVar(&d.transfers, "transfers", 4, "number of concurrent downloads")
 	fs.Var((*option.Bytes)(&d.size), "size", "size of each file")
 	fs.BoolVar(&d.noProgress, "no-progress", false, "do not show progress")
-	fs.BoolVar(&d.ui, "ui", false, "open the web page of a node, and keep it until Ctrl-C")
+	fs.BoolVar(&d.ui, "ui", false, "open the web page of a node, and keep running until Ctrl-C")
 	a.AddOutput(cmd)
 	return cmd
 }

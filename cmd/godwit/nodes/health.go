@@ -29,10 +29,10 @@ func NewHealth(a *cli.App) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "health",
-		Short: "Tell whether servers are ready",
-		Long: `Ask every server that is named, ` + defaultServer + ` if none is, whether it is
-ready. The exit code is 0 when all are, 6 when one does not answer, and 1 when one
-answers that it starts, drains or stops. Containers are checked with it.`,
+		Short: "Check whether servers are ready",
+		Long: `Check whether each server is ready; the default server is ` + defaultServer + `. The exit code
+is 0 if all are ready, 6 if a server does not respond, and 1 if a server is starting, draining or
+stopping. Use this command as the health check of a container.`,
 		Example: `  godwit health
   godwit health --server https://10.0.0.1:7480,https://10.0.0.2:7480 --tls-ca ca.pem`,
 		Args: cli.Arguments(0, 0),
@@ -44,7 +44,7 @@ answers that it starts, drains or stops. Containers are checked with it.`,
 		},
 	}
 	t.AddServers(cmd)
-	cmd.Flags().DurationVar(&timeout, "timeout", healthTimeout, "how long a server may take to answer")
+	cmd.Flags().DurationVar(&timeout, "timeout", healthTimeout, "how long to wait for each response")
 	a.AddOutput(cmd)
 	return cmd
 }

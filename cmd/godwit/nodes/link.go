@@ -19,7 +19,7 @@ import (
 
 // NewLink makes the commands for network links.
 func NewLink(a *cli.App) *cobra.Command {
-	return cli.Group("link", "Look at the network links of a server and open them",
+	return cli.Group("link", "List network links, and override their schedules",
 		`  godwit link ls --server http://127.0.0.1:7480
   godwit link open lte --for 2h
   godwit link close lte`,
@@ -47,18 +47,18 @@ func newLinkOpen(a *cli.App) *cobra.Command {
 	cmd := newLinkCommand(a, &cobra.Command{
 		Use:   "open NAME",
 		Short: "Let all transfers use a link for some time",
-		Long: `Let all transfers use a link for some time, whatever its timetable and their cost
-policies say. Its rate and its budget hold. Who asked is written down.`,
+		Long: `Let all transfers use a link for some time, regardless of its schedule and their cost policies. The
+link's rate limit and budget still apply. The link records who opened it.`,
 		Example: "  godwit link open lte --for 2h --server http://127.0.0.1:7480",
 	}, &span)
-	cmd.Flags().StringVar(&span, "for", span, "how `long`, such as 90m or 2d, at most 31d")
+	cmd.Flags().StringVar(&span, "for", span, "keep the link open for this `duration`, such as 90m or 2d; at most 31d")
 	return cmd
 }
 
 func newLinkClose(a *cli.App) *cobra.Command {
 	return newLinkCommand(a, &cobra.Command{
 		Use:     "close NAME",
-		Short:   "Take 'open' back before its time",
+		Short:   "End the effect of 'link open' early",
 		Example: "  godwit link close lte --server http://127.0.0.1:7480",
 	}, new(string))
 }

@@ -19,16 +19,16 @@ import (
 
 // NewNode makes the commands for the nodes of a cluster.
 func NewNode(a *cli.App) *cobra.Command {
-	return cli.Group("node", "Look at the nodes of a cluster and operate on them",
+	return cli.Group("node", "List, drain and cordon the nodes of a cluster",
 		`  godwit node ls --server http://127.0.0.1:7480
   godwit node drain n1 --server http://10.0.0.1:7480,http://10.0.0.2:7480
   godwit node uncordon n1`,
 		newNodeLs(a), newNodeDrain(a),
-		newNodeCommand(a, nodeVerb{"show", "Show all that is known of a node", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
+		newNodeCommand(a, nodeVerb{"show", "Show the details of a node", (*session.Session).Node, func(a *cli.App, n *pb.Node) error {
 			return a.Print(n, func(w io.Writer) { nodeDetails(w, n) })
 		}}),
-		newNodeCommand(a, nodeVerb{"cordon", "Give a node nothing new, and what it has to the others", (*session.Session).Cordon, printNode}),
-		newNodeCommand(a, nodeVerb{"uncordon", "Take back a cordon or a drain", (*session.Session).Uncordon, printNode}),
+		newNodeCommand(a, nodeVerb{"cordon", "Move all work off a node and assign it no more, without waiting", (*session.Session).Cordon, printNode}),
+		newNodeCommand(a, nodeVerb{"uncordon", "Let a cordoned or drained node take work again", (*session.Session).Uncordon, printNode}),
 	)
 }
 
@@ -36,7 +36,7 @@ func newNodeLs(a *cli.App) *cobra.Command {
 	return new(session.Target).ClusterCommand(a, &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List the nodes of the cluster with what they run",
+		Short:   "List the nodes of the cluster and their load",
 		Example: `  godwit node ls --server http://127.0.0.1:7480
   GODWIT_SERVER=http://10.0.0.1:7480,http://10.0.0.2:7480 godwit node ls -o json`,
 		Args: cli.Arguments(0, 0),

@@ -28,12 +28,12 @@ func newNodeDrain(a *cli.App) *cobra.Command {
 	d := &drainCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "drain NAME",
-		Short: "Make a node give away all that it has, and wait until it has nothing left",
-		Long: `Make a node give all its shards and transfers to the others, and wait until it has
-nothing left; then it can be stopped without anybody waiting for it. Until
-'godwit node uncordon NAME' it is given nothing and is not ready.
+		Short: "Move all work off a node, and wait until it is idle",
+		Long: `Move all shards and transfers of a node to the other nodes, and wait until it has none left. You can
+then stop the node without delaying any transfer. The node gets no work and reports that it is not
+ready until you run 'godwit node uncordon NAME'.
 
-Interrupting this command ends the wait, not the drain.`,
+If you interrupt this command, the drain continues.`,
 		Example: `  godwit node drain n1 --server http://10.0.0.2:7480,http://10.0.0.3:7480
   godwit node drain n1 --timeout 5m -o json`,
 		Args: cli.Arguments(1, 1),
@@ -44,7 +44,7 @@ Interrupting this command ends the wait, not the drain.`,
 		},
 		ValidArgsFunction: completeNodes(a, &d.target),
 	}
-	cmd.Flags().DurationVar(&d.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the drain goes on")
+	cmd.Flags().DurationVar(&d.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
 	d.target.AddServers(cmd)
 	d.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)

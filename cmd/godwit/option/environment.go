@@ -23,7 +23,7 @@ func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) e
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
 		value, ok := lookup(Variable(f.Name))
-		if failed != nil || f.Changed || !ok || value == "" || f.Name == "help" || f.Name == "version" {
+		if failed != nil || f.Changed || !ok || value == "" || strings.HasPrefix(f.Name, "help") || f.Name == "version" {
 			return
 		}
 		values := []string{value}

@@ -13,8 +13,8 @@ type StartTime struct{ time.Time }
 
 // Add adds the flag.
 func (f *StartTime) Add(fs *pflag.FlagSet) {
-	fs.Var(f, "start-at", "run at this `time` at the earliest: 22:00, '2026-12-24 22:00', or 2h from now")
-	fs.Var(f, "not-before", "the same as --start-at")
+	fs.Var(f, "start-at", "start no earlier than this `time`: 22:00, '2026-12-24 22:00', or 2h for two hours from now")
+	fs.Var(f, "not-before", "same as --start-at")
 	fs.Lookup("not-before").Hidden = true
 }
 

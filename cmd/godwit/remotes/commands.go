@@ -19,7 +19,7 @@ import (
 
 // New returns the command remote.
 func New(a *cli.App) *cobra.Command {
-	return cli.Group("remote", "Name places and keep their credentials",
+	return cli.Group("remote", "Manage named places and their credentials",
 		`  godwit remote create lake s3://data/ml/ --endpoint https://s3.example --secret-file lake.key
   godwit get lake:2026/a.bin
   godwit remote import ~/.config/rclone/rclone.conf`,
@@ -134,7 +134,7 @@ func newRm(a *cli.App) *cobra.Command {
 		func(s *session.Session, ctx context.Context, name string) error {
 			return s.DeleteRemote(ctx, name, force)
 		}))
-	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if unfinished transfers use it; they fail")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the remote even if unfinished transfers use it, which then fail")
 	return cmd
 }
 

@@ -42,15 +42,15 @@ func (f *settingFlags) add(cmd *cobra.Command) {
 	f.set = fs
 	fs.StringVar(&f.secretFile, "secret-file", "", "`file` with the credentials; - for standard input")
 	fs.BoolVar(&f.readOnly, "read-only", false, "never write to the remote")
-	fs.StringVar(&f.endpoint, "endpoint", "", "`URL` of the S3 server (default: the server of other s3:// URLs)")
+	fs.StringVar(&f.endpoint, "endpoint", "", "`URL` of the S3 server (default: the same as for s3:// URLs)")
 	fs.StringVar(&f.region, "region", "", "`region` of the S3 server (default: automatic)")
-	fs.StringVar(&f.profile, "profile", "", "`profile` in the AWS files, instead of a secret; not with --server")
-	option.AddWord(cmd, &f.addressing, "addressing", "", "where S3 requests name the bucket", "auto", "path", "virtual")
+	fs.StringVar(&f.profile, "profile", "", "use this AWS `profile` instead of a secret; not with --server")
+	option.AddWord(cmd, &f.addressing, "addressing", "", "S3 addressing style: bucket in the path or in the host name", "auto", "path", "virtual")
 	fs.BoolVar(&f.unsigned, "no-sign-request", false, "send no credentials to the S3 server")
 	option.AddWord(cmd, &f.payer, "request-payer", "", "who pays for S3 requests", "requester", "owner")
-	fs.StringVar(&f.user, "user", "", "user `name` at the server (default: that in the URL or in the secret file)")
-	fs.StringVar(&f.hostKey, "host-key", "", "`fingerprint` of an SFTP server's host key, SHA256:… (default: the key must be in known_hosts)")
-	fs.StringVar(&f.caFile, "cacert", "", "PEM `file` with CA certificates that are trusted besides those of the system")
+	fs.StringVar(&f.user, "user", "", "user `name` (default: from the URL or the secret file)")
+	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from known_hosts)")
+	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 }
 
 // remote returns the settings of the command line. Current has the name, and the URL and the user

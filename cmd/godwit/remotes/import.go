@@ -29,7 +29,7 @@ type outcome struct {
 func newImport(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "import RCLONE.CONF",
-		Short: "Create remotes from the configuration of rclone",
+		Short: "Import remotes from an rclone configuration",
 		Long: `Create a remote for each section of an rclone configuration whose type is s3, sftp,
 ftp, http, webdav, local or alias. The output says which sections and options were
 left out, and why. Existing remotes are not changed. The file - is standard input.

@@ -39,9 +39,9 @@ type Places struct {
 func (p *Places) AddFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	p.flags = fs
-	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the S3 server that is read from (default: that of the AWS settings)")
-	fs.StringVar(&p.profile, "source-profile", "", "`profile` in the AWS files with the credentials and the server for reading from S3")
-	fs.BoolVar(&p.unsigned, "no-sign-request", false, "send no credentials to the source in S3, or else to the destination")
+	fs.StringVar(&p.endpoint, "source-endpoint-url", "", "`URL` of the source S3 server (default: from the AWS settings)")
+	fs.StringVar(&p.profile, "source-profile", "", "AWS `profile` with the credentials and the endpoint of the S3 source")
+	fs.BoolVar(&p.unsigned, "no-sign-request", false, "access S3 anonymously: the source if it is in S3, otherwise the destination")
 	option.AddWord(cmd, &p.payer, "request-payer", "", "accept the charges of a Requester Pays bucket", "requester")
 }
 

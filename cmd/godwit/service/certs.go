@@ -21,7 +21,7 @@ import (
 
 // NewCerts makes the commands for certificates of a cluster.
 func NewCerts(a *cli.App) *cobra.Command {
-	return cli.Group("certs", "Make the certificates and keys of a trial or a small installation",
+	return cli.Group("certs", "Create TLS certificates and keys for a small cluster",
 		`  godwit certs init certs
   godwit certs node certs n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3
   godwit certs client certs alice`,
@@ -33,12 +33,12 @@ func newCertsInit(a *cli.App) *cobra.Command {
 	var keep bool
 	cmd := &cobra.Command{
 		Use:   "init DIR",
-		Short: "Make a certificate authority, the keys that all nodes share, and a token of the API",
-		Long: `Make a certificate authority in a folder, valid for 10 years, with the keys that all
-nodes share and a token of the API. Nothing that is there is ever overwritten.
+		Short: "Create a CA, the shared cluster keys and an API token",
+		Long: `Create a CA that is valid for 10 years, the keys that all nodes share, and an API token in the folder
+DIR. Existing files are never overwritten.
 
-Who has the folder can join the cluster and read its secrets: keep it on a machine
-that runs no node, and a copy of it elsewhere.`,
+Anyone with this folder can join the cluster and read its secrets. Keep the folder on a machine that
+runs no node, and back it up.`,
 		Example: `  godwit certs init certs`,
 		Args:    cli.Arguments(1, 1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -56,7 +56,7 @@ that runs no node, and a copy of it elsewhere.`,
 			return printBundles(a, []certs.Bundle{made}, next)
 		},
 	}
-	cmd.Flags().BoolVar(&keep, "keep", false, "leave a folder as it is that holds all of this already; that is no error")
+	cmd.Flags().BoolVar(&keep, "keep", false, "succeed without changes if the folder is already initialized")
 	a.AddOutput(cmd)
 	return cmd
 }
@@ -64,14 +64,13 @@ that runs no node, and a copy of it elsewhere.`,
 func newCertsNode(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node DIR NAME[=HOST,…] …",
-		Short: "Make a folder for each node, with its certificate and the keys that all nodes share",
-		Long: `Make a folder DIR/NAME for each node: a certificate, valid for 2 years, of the
-authority that 'godwit certs init DIR' has made, and the keys that all nodes share.
-The hosts are what other nodes and clients call the node by, DNS names and
-addresses; without them it is the name. Loopback is always among them.
+		Short: "Create a folder for each node, with its certificate and the shared keys",
+		Long: `Create a folder DIR/NAME for each node, with the shared keys and a certificate that is valid for 2
+years and signed by the CA from 'godwit certs init DIR'. Each HOST is a DNS name or an address at
+which nodes and clients reach the node; the default is NAME. Loopback addresses are always included.
 
-To renew a certificate, move the folder of the node away, make it again, put it on
-the node and send it a SIGHUP.`,
+To renew a certificate, move the node's folder away, run this command again, copy the new folder to
+the node and send the node SIGHUP.`,
 		Example: `  godwit certs node certs n1=10.0.0.1,n1.example.com n2=10.0.0.2 n3=10.0.0.3
   godwit certs node certs n1 n2 n3`,
 		Args: cli.Arguments(2, -1),
@@ -110,10 +109,10 @@ func hostList(arg, list string) ([]string, error) {
 func newCertsClient(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "client DIR NAME",
-		Short: "Make a folder with what somebody needs to call the nodes",
-		Long: `Make a folder DIR/NAME with a certificate for calling, valid for 2 years, of the
-authority that 'godwit certs init DIR' has made, and the token of the API. Nodes
-with --tls-ca answer nobody who has none.`,
+		Short: "Create a folder with a client certificate and the API token",
+		Long: `Create a folder DIR/NAME with the API token and a client certificate that is valid for 2 years and
+signed by the CA from 'godwit certs init DIR'. Nodes with --tls-ca refuse clients without such a
+certificate.`,
 		Example: `  godwit certs client certs alice`,
 		Args:    cli.Arguments(2, 2),
 		RunE: func(_ *cobra.Command, args []string) error {

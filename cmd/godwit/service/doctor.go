@@ -17,10 +17,9 @@ func NewDoctor(a *cli.App) *cobra.Command {
 	var buckets []string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check a node's configuration and its stores, and say what is unsafe",
-		Long: `Check what a node with the same flags would use: permissions, what the state store
-promises, and the places where results go. Small records and objects are written
-and removed again.`,
+		Short: "Check a node's configuration and stores for problems",
+		Long: `Check the setup that a node with the same flags would use: file permissions, the guarantees of the
+state store, and the destinations. The check writes small test records and objects and removes them.`,
 		Example: `  godwit doctor --file-root /srv/files
   godwit doctor --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --bucket results`,
 		Args: cli.Arguments(0, 0),
@@ -40,7 +39,7 @@ and removed again.`,
 		},
 	}
 	flags.add(cmd)
-	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "look at this `bucket` as a place for results (repeat)")
+	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "also check this `bucket` as a destination (repeatable)")
 	a.AddOutput(cmd)
 	return cmd
 }

@@ -20,14 +20,15 @@ func NewServe(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run a node",
-		Long: `Run a node with an API. Settings come from flags, then GODWIT_… variables, then
-the file named with --config, whose keys are the names of the flags, with
-commands and channels of background tasks besides.
+		Short: "Run a node of the service",
+		Long: `Run a node, which serves the API and the web page and runs transfers.
 
-Nodes that --join each other are one service: any of them takes any call, and
-when one dies the others go on with its transfers. They need one --state-store,
-the same --secrets-key-file, and the same shared folders as --file-root.`,
+Flags take precedence over GODWIT_… variables, and those over the --config file. The keys of that file
+are the flag names; it also defines commands and notification channels.
+
+Nodes that --join each other form one service: any node accepts any request, and if a node dies the
+others resume its transfers. All nodes need the same --state-store and --secrets-key-file, and the
+same shared folders as --file-root.`,
 		Example: `  godwit serve --file-root /srv/files
   godwit serve --name n2 --join 10.0.0.1:7482 --advertise 10.0.0.2 \
     --state-store 's3://state/godwit?endpoint=http://10.0.0.9:7070' --secrets-key-file key …

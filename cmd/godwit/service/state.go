@@ -20,7 +20,7 @@ import (
 
 // NewState makes the commands for copies of the state store.
 func NewState(a *cli.App) *cobra.Command {
-	return cli.Group("state", "Copy, put back and check what the nodes of a cluster have recorded",
+	return cli.Group("state", "Back up, restore and check the state store",
 		`  godwit state export backup.tar --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070'
   godwit state import backup.tar --state-store dir:///var/lib/godwit/state
   godwit state fsck --state-store dir:///var/lib/godwit/state --file-root /srv/files`,
@@ -32,10 +32,9 @@ func newStateExport(a *cli.App) *cobra.Command {
 	var flags nodeFlags
 	cmd := &cobra.Command{
 		Use:   "export FILE|-",
-		Short: "Write a copy of all records into a file, or to standard output",
-		Long: `Write a copy of all records of a state store into a file that must not be there, or
-to standard output. Nodes may run meanwhile. Secrets stay sealed: keep the secrets
-key too, and elsewhere.`,
+		Short: "Back up all records to a file or to standard output",
+		Long: `Back up all records of a state store to a new file or to standard output. Nodes may keep running.
+Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
 		Example: `  godwit state export backup.tar --data-dir /var/lib/godwit
   godwit state export - --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' | zstd > backup.tar.zst`,
 		Args: cli.Arguments(1, 1),
@@ -72,10 +71,10 @@ func newStateImport(a *cli.App) *cobra.Command {
 	var replace bool
 	cmd := &cobra.Command{
 		Use:   "import FILE|-",
-		Short: "Put a copy back into an empty state store",
-		Long: `Put a copy that 'godwit state export' has made back into an empty state store, after
-all of it was checked. Stop all nodes before, those of the old store too. Transfers
-go on from what the copy says and what their destinations have.`,
+		Short: "Restore a backup into an empty state store",
+		Long: `Verify a backup from 'godwit state export' and restore it into an empty state store. Stop all nodes
+first, including those that use the old store. Transfers resume from the restored records and the
+data at their destinations.`,
 		Example: `  godwit state import backup.tar --data-dir /var/lib/godwit
   zstd -d < backup.tar.zst | godwit state import - --state-store 's3://state/new?endpoint=http://127.0.0.1:7070'`,
 		Args: cli.Arguments(1, 1),
@@ -96,7 +95,7 @@ go on from what the copy says and what their destinations have.`,
 			return printSummary(a, summary, args[0], "put back")
 		},
 	}
-	cmd.Flags().BoolVar(&replace, "replace", false, "remove what is in the store before; refused while a node runs on it")
+	cmd.Flags().BoolVar(&replace, "replace", false, "delete the existing records first; refused while a node uses the store")
 	flags.addStores(cmd)
 	a.AddOutput(cmd)
 	return cmd

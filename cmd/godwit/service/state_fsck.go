@@ -22,18 +22,19 @@ func newStateFsck(a *cli.App) *cobra.Command {
 	var repair, unclaimed bool
 	cmd := &cobra.Command{
 		Use:   "fsck",
-		Short: "Check all records, and find what transfers have left behind",
-		Long: `Read all records of a state store and say which are damaged or miss another one;
-look below the file roots and in the buckets that records name for partial files and
-multipart uploads that no record names, and for content to be sent that no transfer
-names. Only what was left alone for 24 hours is reported. The index of each sync is
-read, and pages of syncs that no longer exist are reported. Nodes may run meanwhile.
+		Short: "Check all records, and find leftovers of transfers",
+		Long: `Check all records of a state store, and report those that are damaged or refer to a missing record.
+Nodes may keep running.
 
-Nothing is changed, unless --repair is said: then what was left behind is deleted,
-never a record, a result, or anything that a record names. Partial files and uploads
-whose destination no record knows may be somebody else's, and need --unclaimed too.
+The command also reports leftovers that are older than 24 hours: partial files, multipart uploads and
+temporary upload data that no record refers to. It searches the file roots and the buckets that records
+name. It reads the index of each sync, and reports index pages of syncs that no longer exist.
 
-The exit code is 1 when a record is damaged or one that it needs is missing.`,
+Nothing is changed without --repair, which deletes the leftovers. It never deletes a record, a finished
+file, or anything that a record refers to. Partial files and uploads with an unknown destination may
+belong to another installation, and are deleted only with --unclaimed.
+
+The exit code is 1 if a record is damaged or refers to a missing record.`,
 		Example: `  godwit state fsck --data-dir /var/lib/godwit --file-root /srv/files
   godwit state fsck --state-store 's3://state/godwit?endpoint=http://127.0.0.1:7070' --bucket results --repair`,
 		Args: cli.Arguments(0, 0),
@@ -58,9 +59,9 @@ The exit code is 1 when a record is damaged or one that it needs is missing.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "look into this `bucket` too, or bucket/folder (repeat)")
-	cmd.Flags().BoolVar(&repair, "repair", false, "delete what was left behind")
-	cmd.Flags().BoolVar(&unclaimed, "unclaimed", false, "with --repair, delete also what may be somebody else's: nothing but these nodes writes there")
+	cmd.Flags().StringArrayVar(&buckets, "bucket", nil, "also search this `bucket` or bucket/folder (repeatable)")
+	cmd.Flags().BoolVar(&repair, "repair", false, "delete the leftovers")
+	cmd.Flags().BoolVar(&unclaimed, "unclaimed", false, "with --repair, also delete leftovers of unknown origin; use only if no other installation writes there")
 	flags.addStores(cmd)
 	a.AddOutput(cmd)
 	return cmd

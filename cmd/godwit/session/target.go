@@ -31,18 +31,18 @@ type Target struct {
 // Add adds the flags.
 func (t *Target) Add(cmd *cobra.Command) {
 	t.AddServers(cmd)
-	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` of the embedded node, used without --server (default "+config.ShownDataDir+")")
-	cli.AddLogLevel(cmd, &t.logLevel, "error", "what the embedded node logs on standard error")
+	cmd.Flags().StringVar(&t.DataDir, "data-dir", "", "`folder` for the state of transfers without --server (default "+config.ShownDataDir+")")
+	cli.AddLogLevel(cmd, &t.logLevel, "error", "minimum level of log messages on standard error without --server")
 }
 
 // AddServers adds the flags of commands that work with servers only.
 func (t *Target) AddServers(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringSliceVar(&t.Servers, "server", nil, "`URL` of a server (repeat, or separate by commas); when one of a cluster does not answer, the next does")
-	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the bearer token of the servers")
-	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the authorities that the servers' certificates come from")
-	fs.StringVar(&t.CertFile, "tls-cert", "", "PEM `file` with a certificate, for servers that ask for one")
-	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with its key")
+	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
+	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the API token for the godwit service")
+	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the CA certificates of the godwit service")
+	fs.StringVar(&t.CertFile, "tls-cert", "", "PEM `file` with a client certificate for the godwit service")
+	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with the private key for --tls-cert")
 }
 
 // DataFolder is the absolute data folder.

@@ -17,19 +17,19 @@ import (
 
 // NewCompletion makes the commands for completion groups.
 func NewCompletion(a *cli.App) *cobra.Command {
-	return cli.Group("completion", "Make groups of transfers that trigger a task once all have ended",
+	return cli.Group("completion", "Trigger a webhook or command when a set of transfers has ended",
 		`  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit get --completion-group release --detach https://example.com/big.iso s3://bucket/big.iso
   godwit completion enable release
   godwit completion wait release`,
 		newCompletionCreate(a), newCompletionAdd(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
-			Use: "enable ID", Short: "End adding: from now on the group fires when its members have ended",
+			Use: "enable ID", Short: "Stop adding members, and trigger the task when all have ended",
 			Example: "  godwit completion enable release", Do: (*session.Session).EnableCompletionGroup, Print: printCompletion,
 		}),
 		newCompletionLs(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
-			Use: "show ID", Short: "Show all that is known of a completion group",
+			Use: "show ID", Short: "Show the details of a completion group",
 			Example: "  godwit completion show release", Do: (*session.Session).CompletionGroup,
 			Print: func(a *cli.App, g *pb.CompletionGroup) error {
 				return a.Print(g, func(w io.Writer) { completionDetails(w, g) })
@@ -37,7 +37,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 		}),
 		newCompletionWait(a),
 		session.NewVerb(a, session.Verb[*pb.CompletionGroup]{
-			Use: "retry ID", Short: "Make a group of the failed members of one that has ended, and retry them",
+			Use: "retry ID", Short: "Retry the failed members of an ended group in a new group",
 			Example: "  godwit completion retry release", Do: (*session.Session).RetryCompletionGroup, Print: printCompletion,
 		}),
 		session.NewVerb(a, session.Removal("rm ID", "Remove a completion group that has ended or has no members", "  godwit completion rm release",
@@ -51,7 +51,7 @@ func NewCompletion(a *cli.App) *cobra.Command {
 func newCompletionAdd(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:     "add ID TRANSFER...",
-		Short:   "Make transfers that exist members of a completion group",
+		Short:   "Add existing transfers to a completion group",
 		Example: `  godwit completion add release 01J… 01H…`,
 		Args:    cli.Arguments(2, -1),
 	}, func(ctx context.Context, s *session.Session, args []string) error {
@@ -69,7 +69,7 @@ func newCompletionLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List completion groups by id",
+		Short:   "List completion groups",
 		Example: `  godwit completion ls --status open,enabled`,
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -86,7 +86,7 @@ func newCompletionLs(a *cli.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&words, "status", nil, "only those with this `status` (repeat)")
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only groups with this `status` (repeatable)")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

@@ -35,26 +35,26 @@ func newCompletionCreate(a *cli.App) *cobra.Command {
 	c := &completionCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "create [ID]",
-		Short: "Make a completion group and say what it triggers",
-		Long: `Make a completion group. Transfers become members with 'godwit get
---completion-group ID' or 'godwit completion add', until it is enabled. When all
-have ended it fires, once: it calls a webhook, runs a command that the nodes'
-configuration names, or starts further transfers. Without a task it only waits.
+		Short: "Create a completion group and its task",
+		Long: `Create a completion group. Add transfers with 'godwit get --completion-group ID' or
+'godwit completion add', then enable the group. When all members have ended, the group triggers its
+task once: it calls a webhook, runs a configured command or starts more transfers.
 
-Deliveries of a webhook are signed (Standard Webhooks). Without
---webhook-secret-file a secret is made and printed, in a line of its own, this
-once. Receivers that read nothing but application/json want --webhook-format json.
+A group without a task only waits for its members.
 
-A file for --submit is a transfer in JSON or YAML; one is made of each completed
-member. Its source, destination, group and values of labels may hold {id}, {name},
+Webhook requests are signed (Standard Webhooks). Without --webhook-secret-file, godwit generates a
+secret and prints it once, on a line of its own. Use --webhook-format json for receivers that accept
+only application/json.
+
+The file for --submit is a template of a transfer in JSON or YAML; one transfer is created for each
+completed member. Its source, destination, group and label values may contain {id}, {name},
 {destination}, {group} and {task}.
 
-Made again with the same settings it is the same group, as it is. When it is over,
---again makes a new one in its place: for what happens every night.
+Repeating the command with the same settings returns the existing group. For a nightly job, use
+--again to replace a group that has ended.
 
---notify says what is told when the group has fired: a channel, a colon, the text
-for success, a bar, the text for failure. Either text may be left out. The channel
-log is always there.`,
+The value of --notify is a channel, a colon, the text for success, a bar and the text for failure.
+Either text may be empty. The channel log always exists.`,
 		Example: `  godwit completion create release --webhook https://ci.example.com/hooks/godwit
   godwit completion create release --webhook https://ci.example.com/ -H "Authorization: Bearer $TOKEN"
   godwit completion create nightly --exec index --policy all-succeeded --deadline 24h
@@ -79,15 +79,15 @@ func (c *completionCommand) addFlags(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	c.webhook.add(cmd)
 	fs.StringVar(&c.exec, "exec", "", "run the command with this `NAME` in the nodes' configuration")
-	fs.StringVar(&c.submit, "submit", "", "`file` with a transfer to be started for each completed member, - for standard input")
-	option.AddWord(cmd, &c.policy, "policy", "", "when the group fires (default all-finished)", "all-finished", "all-succeeded", "quorum")
-	fs.Int32Var(&c.quorum, "quorum", 0, "how many members must complete, for that policy")
-	fs.StringVar(&c.deadline, "deadline", "", "cancel members that have not ended then: a `time` as in RFC 3339, or from now, such as 24h or 7d")
-	fs.StringVar(&c.autoEnable, "auto-enable-after", "", "enable the group after this `time`, such as 1h, if nobody did")
-	fs.BoolVar(&c.noStart, "no-start-on-enable", false, "leave idle members idle when the group is enabled")
-	fs.BoolVar(&c.again, "again", false, "make a new group in place of the one of this ID, if that is over")
-	fs.StringArrayVar(&c.labels, "label", nil, "label `key=value` (repeat)")
-	fs.StringArrayVar(&c.notify, "notify", nil, "message at the end, `'CHANNEL:SUCCESS|FAILURE'` (repeat)")
+	fs.StringVar(&c.submit, "submit", "", "start a transfer from this template `file` for each completed member; - for standard input")
+	option.AddWord(cmd, &c.policy, "policy", "", "when to trigger the task (default all-finished)", "all-finished", "all-succeeded", "quorum")
+	fs.Int32Var(&c.quorum, "quorum", 0, "number of members that must complete with --policy quorum")
+	fs.StringVar(&c.deadline, "deadline", "", "cancel unfinished members at this `time`: RFC 3339, or from now, such as 24h or 7d")
+	fs.StringVar(&c.autoEnable, "auto-enable-after", "", "enable the group automatically after this `duration`, such as 1h")
+	fs.BoolVar(&c.noStart, "no-start-on-enable", false, "do not start idle members when the group is enabled")
+	fs.BoolVar(&c.again, "again", false, "replace the group with this ID if it has ended")
+	fs.StringArrayVar(&c.labels, "label", nil, "add the label `key=value` (repeatable)")
+	fs.StringArrayVar(&c.notify, "notify", nil, "send a `message` at the end: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
 }
 
 // request makes the group of the command line.

@@ -29,11 +29,11 @@ func newCompletionWait(a *cli.App) *cobra.Command {
 	c := &waitCommand{a: a}
 	cmd := &cobra.Command{
 		Use:   "wait ID",
-		Short: "Wait until a completion group has ended, its task included",
-		Long: `Wait until a completion group is done or has failed, and print what it is then.
+		Short: "Wait until a completion group and its task have ended",
+		Long: `Wait until a completion group is done or has failed, and print its state.
 
-The exit code is 0 when all members completed, 7 when some failed or were canceled
-or the group itself failed, 10 when --timeout was over before.`,
+The exit code is 0 if all members completed, 7 if a member failed or was canceled or the group failed,
+and 10 if --timeout expired first.`,
 		Example: `  godwit completion wait release --timeout 2h
   godwit completion wait release -o json`,
 		Args: cli.Arguments(1, 1),
@@ -43,7 +43,7 @@ or the group itself failed, 10 when --timeout was over before.`,
 			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
 		},
 	}
-	cmd.Flags().DurationVar(&c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group goes on")
+	cmd.Flags().DurationVar(&c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group continues")
 	c.target.Add(cmd)
 	c.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)

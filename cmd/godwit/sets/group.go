@@ -17,7 +17,7 @@ import (
 
 // NewGroup makes the commands for groups.
 func NewGroup(a *cli.App) *cobra.Command {
-	return cli.Group("group", "Make queues of transfers: in which order they run, and how many at a time",
+	return cli.Group("group", "Manage queues that order transfers and limit their concurrency",
 		`  godwit group create nightly --behavior serialized
   godwit get --group nightly --detach https://example.com/big.iso s3://bucket/big.iso
   godwit group move nightly ID --first`,
@@ -30,14 +30,14 @@ func NewGroup(a *cli.App) *cobra.Command {
 			},
 		}),
 		newGroupSet(a),
-		session.NewVerb(a, session.Removal("rm NAME", "Remove a group none of whose members is under way", "  godwit group rm nightly",
+		session.NewVerb(a, session.Removal("rm NAME", "Remove a group that has no unfinished members", "  godwit group rm nightly",
 			&pb.DeleteGroupResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteGroup(ctx, name) })),
 		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use: "pause NAME", Short: "Let no member run; bytes are kept",
+			Use: "pause NAME", Short: "Pause all members of a group; partial data is kept",
 			Example: "  godwit group pause nightly", Do: (*session.Session).PauseGroup, Print: printGroup,
 		}),
 		session.NewVerb(a, session.Verb[*pb.Group]{
-			Use: "resume NAME", Short: "Take back a pause of the group",
+			Use: "resume NAME", Short: "Resume a paused group",
 			Example: "  godwit group resume nightly", Do: (*session.Session).ResumeGroup, Print: printGroup,
 		}),
 		newGroupMove(a),
@@ -54,10 +54,10 @@ type groupFlags struct {
 }
 
 func (f *groupFlags) add(cmd *cobra.Command) {
-	option.AddWord(cmd, &f.behavior, "behavior", "", "how members run (parallel unless said)", "parallel", "serialized")
-	cmd.Flags().Int32Var(&f.limit, "limit", 0, "how many members run at a time; 0 is no limit")
-	cmd.Flags().BoolVar(&f.strict, "strict-order", false, "nothing overtakes a member that is paused or waits to try again")
-	cmd.Flags().StringVar(&f.timetable, "timetable", "", "when members run, by the clocks of the nodes: '22:00,off 06:00,0' is from 22:00 to 6:00")
+	option.AddWord(cmd, &f.behavior, "behavior", "", "run members in parallel or one at a time (default parallel)", "parallel", "serialized")
+	cmd.Flags().Int32Var(&f.limit, "limit", 0, "maximum number of members that run at a time; 0 for no limit")
+	cmd.Flags().BoolVar(&f.strict, "strict-order", false, "do not let members pass one that is paused or waiting to retry")
+	cmd.Flags().StringVar(&f.timetable, "timetable", "", "run members on this `schedule`, in the nodes' time zone: '22:00,off 06:00,0' is from 22:00 to 6:00")
 }
 
 func (f *groupFlags) word() pb.Group_Behavior {
@@ -70,9 +70,9 @@ func newGroupCreate(a *cli.App) *cobra.Command {
 	var labels []string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Make a group; transfers that name one make it too",
-		Long: `Make a group. A transfer that names a group that is not there makes it, with the
-settings of a group that nobody has set. The same command again finds the group.`,
+		Short: "Create a transfer group",
+		Long: `Create a transfer group. Repeating the command returns the existing group. If a transfer names a
+group that does not exist, the group is created with the default settings.`,
 		Example: `  godwit group create nightly --behavior serialized --strict-order
   godwit group create mirrors --limit 4 --label team=web`,
 		Args: cli.Arguments(1, 1),
@@ -92,7 +92,7 @@ settings of a group that nobody has set. The same command again finds the group.
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringArrayVar(&labels, "label", nil, "label `key=value` (repeat)")
+	cmd.Flags().StringArrayVar(&labels, "label", nil, "add the label `key=value` (repeatable)")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd
@@ -102,7 +102,7 @@ func newGroupLs(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List groups by name",
+		Short:   "List transfer groups",
 		Example: `  godwit group ls -o json`,
 		Args:    cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
@@ -139,7 +139,7 @@ func newGroupSet(a *cli.App) *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().StringVar(&etag, "etag", "", "change only this version of the group")
+	cmd.Flags().StringVar(&etag, "etag", "", "change the group only if it still has this `etag`")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

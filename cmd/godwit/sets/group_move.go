@@ -20,10 +20,9 @@ func newGroupMove(a *cli.App) *cobra.Command {
 	var f moveFlags
 	cmd := &cobra.Command{
 		Use:   "move NAME ID",
-		Short: "Change the place of a transfer in its group",
-		Long: `Change the place of a transfer in its group. With --play-from-here it becomes the
-current one: it and all that follow it run before those that preceded it, and
-what runs now gives its turn back.`,
+		Short: "Move a transfer within its group",
+		Long: `Move a transfer within its group. With --play-from-here, the transfer and those after it run before
+the earlier ones, and the running transfer returns to the queue.`,
 		Example: `  godwit group move nightly 01J… --first
   godwit group move nightly 01J… --after 01H…`,
 		Args: cli.Arguments(2, 2),
@@ -42,11 +41,11 @@ what runs now gives its turn back.`,
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVar(&f.first, "first", false, "before all others")
-	fs.BoolVar(&f.last, "last", false, "behind all others")
-	fs.StringVar(&f.before, "before", "", "before the member with this `ID`")
-	fs.StringVar(&f.after, "after", "", "behind the member with this `ID`")
-	fs.BoolVar(&f.playFromHere, "play-from-here", false, "make it the current one")
+	fs.BoolVar(&f.first, "first", false, "move to the front")
+	fs.BoolVar(&f.last, "last", false, "move to the end")
+	fs.StringVar(&f.before, "before", "", "move before the member with this `ID`")
+	fs.StringVar(&f.after, "after", "", "move after the member with this `ID`")
+	fs.BoolVar(&f.playFromHere, "play-from-here", false, "run this transfer now, then those after it")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

@@ -21,7 +21,7 @@ import (
 
 // NewTask makes the commands for tasks.
 func NewTask(a *cli.App) *cobra.Command {
-	return cli.Group("task", "Look at background tasks, which completion groups trigger, and deliver them again",
+	return cli.Group("task", "List and redeliver the webhooks and commands of completion groups",
 		`  godwit task ls --status dead-letter
   godwit task redeliver ID
   godwit task set ID --webhook https://ci.example.com/hooks/new`,
@@ -34,16 +34,16 @@ func NewTask(a *cli.App) *cobra.Command {
 			},
 		}),
 		session.NewVerb(a, session.Verb[*pb.Task]{
-			Use: "redeliver ID", Short: "Deliver a task that has succeeded or was given up once more",
+			Use: "redeliver ID", Short: "Deliver a succeeded or abandoned task again",
 			Example: "  godwit task redeliver ID", Do: (*session.Session).RedeliverTask,
 			Print: printTask,
 		}),
 		newTaskSet(a),
 		session.NewVerb(a, session.Verb[*pb.Task]{
-			Use: "cancel ID", Short: "Give a task up that has not succeeded",
+			Use: "cancel ID", Short: "Cancel a task that has not succeeded",
 			Example: "  godwit task cancel ID", Do: (*session.Session).CancelTask, Print: printTask,
 		}),
-		session.NewVerb(a, session.Removal("rm ID", "Remove a task that has succeeded or was given up", "  godwit task rm ID", &pb.DeleteTaskResponse{},
+		session.NewVerb(a, session.Removal("rm ID", "Remove a succeeded or abandoned task", "  godwit task rm ID", &pb.DeleteTaskResponse{},
 			func(s *session.Session, ctx context.Context, id string) error { return s.DeleteTask(ctx, id) })),
 	)
 }
@@ -61,9 +61,8 @@ func newTaskSet(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set ID",
 		Short: "Change the webhook that a task calls",
-		Long: `Change the webhook that a task calls: its URL, headers, secret or how it is called.
-What is not given stays; headers take the place of all that it had. The task is then
-delivered at once.`,
+		Long: `Change the URL, headers, secret or format of the webhook that a task calls, and deliver the task
+immediately. Settings that you omit are kept. Headers that you pass replace all existing headers.`,
 		Example: `  godwit task set ID --webhook https://ci.example.com/hooks/new
   godwit task set ID -H "Authorization: Bearer $TOKEN"`,
 		Args: cli.Arguments(1, 1),
@@ -96,7 +95,7 @@ func newTaskLs(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Aliases: []string{"list"},
-		Short:   "List background tasks by id",
+		Short:   "List tasks",
 		Example: `  godwit task ls --status pending,dead-letter`,
 		Args:    cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -113,7 +112,7 @@ func newTaskLs(a *cli.App) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&words, "status", nil, "only those with this `status` (repeat)")
+	cmd.Flags().StringSliceVar(&words, "status", nil, "list only tasks with this `status` (repeatable)")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

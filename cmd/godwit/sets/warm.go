@@ -27,19 +27,19 @@ import (
 
 // NewWarm makes the commands for warm sets.
 func NewWarm(a *cli.App) *cobra.Command {
-	return cli.Group("warm", "Keep the content of a list of URLs at hand, up to date",
+	return cli.Group("warm", "Download a list of URLs on a schedule",
 		`  godwit warm create models --manifest https://example.com/models.txt --to /srv/models --every 6h
   godwit warm show models
   godwit warm run models --wait`,
 		newWarmCreate(a), newWarmLs(a),
 		session.NewClusterVerb(a, session.Verb[*pb.WarmSet]{
-			Use: "show NAME", Short: "Show what the last run has found of each URL", Example: "  godwit warm show models", Do: (*session.Session).WarmSet,
+			Use: "show NAME", Short: "Show the result of the last run for each URL", Example: "  godwit warm show models", Do: (*session.Session).WarmSet,
 			Print: func(a *cli.App, found *pb.WarmSet) error {
 				return a.Print(found, func(w io.Writer) { warmDetails(a, w, found) })
 			},
 		}),
 		newWarmRun(a),
-		session.NewClusterVerb(a, session.Removal("rm NAME", "Forget a set and cancel what it is downloading; what it has downloaded stays", "  godwit warm rm models",
+		session.NewClusterVerb(a, session.Removal("rm NAME", "Remove a warm set and cancel its downloads; finished files stay", "  godwit warm rm models",
 			&pb.DeleteWarmSetResponse{}, func(s *session.Session, ctx context.Context, name string) error { return s.DeleteWarmSet(ctx, name) })),
 	)
 }
@@ -47,7 +47,7 @@ func NewWarm(a *cli.App) *cobra.Command {
 func newWarmRun(a *cli.App) *cobra.Command {
 	var wait bool
 	cmd := session.NewClusterVerb(a, session.Verb[*pb.WarmSet]{
-		Use: "run NAME", Short: "Look now whether there is something new", Example: "  godwit warm run models --wait",
+		Use: "run NAME", Short: "Check for changes now", Example: "  godwit warm run models --wait",
 		Do: func(s *session.Session, ctx context.Context, name string) (*pb.WarmSet, error) {
 			found, err := s.RunWarmSet(ctx, name)
 			if err != nil || !wait {
@@ -62,7 +62,7 @@ func newWarmRun(a *cli.App) *cobra.Command {
 			return runError(found)
 		},
 	})
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the run has ended; the exit code is 7 if something failed")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the run has ended; the exit code is 7 if a download failed")
 	return cmd
 }
 
@@ -100,12 +100,12 @@ func newWarmCreate(a *cli.App) *cobra.Command {
 	var f warmFlags
 	cmd := &cobra.Command{
 		Use:   "create NAME --manifest URL|FILE --to DEST",
-		Short: "Make a set of URLs whose content is kept up to date at a destination",
-		Long: `Make a set of URLs whose content is kept up to date at a destination.
+		Short: "Create a list of URLs whose files are kept up to date",
+		Long: `Create a warm set: a list of URLs whose files are kept up to date at a destination.
 
-The list is read again at each run, if it has a URL. It has one URL a line, or is a table, a
-Metalink, JSON, or the XML of ContentPrefetcher. What has not changed costs one small request.
-The first run begins at once. The same command again finds the set.`,
+A list with a URL is read again at each run. The list is text with one URL per line, a table, a
+Metalink, JSON, or ContentPrefetcher XML. An unchanged file costs one small request. The first run
+starts immediately. Repeating the command returns the existing set.`,
 		Example: `  godwit warm create models --manifest https://example.com/models.txt --to /srv/models --every 6h
   godwit warm create images --manifest urls.txt --to s3://images/warm --cron '0 3 * * *' --keep 2`,
 		Args: cli.Arguments(1, 1),
@@ -150,22 +150,22 @@ The first run begins at once. The same command again finds the set.`,
 
 func (f *warmFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in S3, or a file here, which is read once")
-	fs.StringVar(&f.to, "to", "", "`folder` for the results: a path on the nodes, or s3://bucket/prefix")
-	fs.StringVar(&f.every, "every", "", "`time` between the beginnings of two runs, such as 6h or 7d")
-	fs.StringVar(&f.cron, "cron", "", "cron `expression` that says when it runs, by the clocks of the nodes: '0 3 * * *' is each day at 3:00")
-	fs.Int32Var(&f.items, "max-items", 0, "`number` of URLs at most; others of the list are left out (default 1000)")
-	fs.Var(&f.bytes, "max-bytes", "bytes of all results together, such as 500G (default no limit)")
-	fs.Int32Var(&f.keep, "keep", 0, "`number` of versions of each file that are kept; from 2 on, names begin with a time (default 1)")
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'` (repeat); credentials go to the server of the list only")
-	fs.StringVar(&f.group, "group", "", "transfer group whose limit and timetable the downloads obey")
-	option.AddWord(cmd, &f.cost, "cost-policy", "", "over which networks downloads may run (default unrestricted-only)", "default", "unrestricted-only", "always")
-	fs.Var(&f.limitRate, "limit-rate", "bytes a second of each download, such as 10M (default no limit)")
-	fs.StringArrayVar(&f.labels, "label", nil, "label `key=value` of the downloads (repeat)")
+	fs.StringVar(&f.manifest, "manifest", "", "`URL` of the list on a server or in S3, or a local file, which is read once")
+	fs.StringVar(&f.to, "to", "", "destination `folder`: a path on the nodes, or s3://bucket/prefix")
+	fs.StringVar(&f.every, "every", "", "`duration` from the start of one run to the next, such as 6h or 7d")
+	fs.StringVar(&f.cron, "cron", "", "schedule as a cron `expression`, in the nodes' time zone: '0 3 * * *' is every day at 3:00")
+	fs.Int32Var(&f.items, "max-items", 0, "maximum `number` of URLs; the rest of the list is skipped (default 1000)")
+	fs.Var(&f.bytes, "max-bytes", "maximum total size of the files, such as 500G")
+	fs.Int32Var(&f.keep, "keep", 0, "`number` of versions to keep of each file; with 2 or more, names start with a timestamp (default 1)")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials are sent only to the list's server")
+	fs.StringVar(&f.group, "group", "", "add the downloads to the transfer group with this `name`")
+	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the downloads may use (default unrestricted-only)", "default", "unrestricted-only", "always")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
+	fs.StringArrayVar(&f.labels, "label", nil, "add the label `key=value` to the downloads (repeatable)")
 	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` after each run that had something to download")
 	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: one is made)")
 	fs.StringVar(&f.exec, "exec", "", "run the command with this `NAME` in the nodes' configuration then")
-	fs.StringArrayVar(&f.notify, "notify", nil, "message then, `'CHANNEL:SUCCESS|FAILURE'` (repeat)")
+	fs.StringArrayVar(&f.notify, "notify", nil, "message then, `'CHANNEL:SUCCESS|FAILURE'` (repeatable)")
 	fs.BoolVar(&f.replace, "replace", false, "give a set that exists these settings; what it has downloaded is kept")
 }
 

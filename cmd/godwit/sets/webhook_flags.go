@@ -20,12 +20,12 @@ type webhookFlags struct {
 
 func (f *webhookFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.url, "webhook", "", "call this `URL` when the group fires")
-	fs.StringArrayVarP(&f.headers, "webhook-header", "H", nil, "header `'Name: value'` that the webhook is sent, such as Authorization (repeat)")
-	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: one is made)")
-	option.AddWord(cmd, &f.format, "webhook-format", "", "how the event is sent, see the manual (default cloudevents)", "cloudevents", "json", "binary")
-	fs.BoolVar(&f.summary, "webhook-summary", false, "send counts and a link to the transfers, not the transfers")
-	fs.StringVar(&f.timeout, "webhook-timeout", "", "how long the receiver may take, up to 10m (default 30s)")
+	fs.StringVar(&f.url, "webhook", "", "call this `URL` when the members have ended")
+	fs.StringArrayVarP(&f.headers, "webhook-header", "H", nil, "send the header `'Name: value'` to the webhook, such as Authorization (repeatable)")
+	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)")
+	option.AddWord(cmd, &f.format, "webhook-format", "", "format of the event, described in docs/tasks.md (default cloudevents)", "cloudevents", "json", "binary")
+	fs.BoolVar(&f.summary, "webhook-summary", false, "send counts and a link instead of the list of transfers")
+	fs.StringVar(&f.timeout, "webhook-timeout", "", "wait this `duration` for a response, at most 10m (default 30s)")
 }
 
 // message returns the webhook of the flags.

@@ -51,8 +51,8 @@ func (j *Job) Detached() bool { return j.detach }
 // AddWaiting adds the flags of a command whose work always starts.
 func (j *Job) AddWaiting(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.BoolVar(&j.detach, "detach", false, "do not wait (with --server)")
-	fs.DurationVar(&j.timeout, "timeout", 0, "stop waiting after this time, such as 10m; the transfer can be resumed")
+	fs.BoolVar(&j.detach, "detach", false, "submit the work to --server and exit without waiting")
+	fs.DurationVar(&j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	j.Target.Add(cmd)
 	j.Quiet.Add(fs)
 	j.App.AddOutput(cmd)

@@ -30,7 +30,7 @@ func Commands(a *cli.App) []*cobra.Command {
 			Do: (*session.Session).PauseSync, Print: Print,
 		}),
 		session.NewVerb(a, session.Verb[*pb.Sync]{
-			Use: "cancel NAME", Short: "End the run of a sync; copied files stay", Example: "  godwit sync cancel nightly", Do: cancel, Print: Print,
+			Use: "cancel NAME", Short: "Cancel the current run; copied files stay", Example: "  godwit sync cancel nightly", Do: cancel, Print: Print,
 		}),
 		session.NewVerb(a, session.Removal("rm NAME", "Remove a sync with its index and report; the files stay", "  godwit sync rm nightly",
 			&pb.DeleteSyncResponse{}, (*session.Session).DeleteSync)),
@@ -41,7 +41,7 @@ func Commands(a *cli.App) []*cobra.Command {
 			Use: "resume NAME", Short: "Resume a paused sync, and follow its run", Example: "  godwit sync resume nightly",
 		}, true, (*session.Session).ResumeSync),
 		following(a, &cobra.Command{
-			Use: "approve NAME", Short: "Allow the deletions that wait for approval, and follow them",
+			Use: "approve NAME", Short: "Approve the pending deletions, and follow them",
 			Example: "  godwit sync report nightly --only deleted\n  godwit sync approve nightly",
 		}, true, (*session.Session).ApproveSync),
 	}
@@ -111,7 +111,7 @@ func newLs(a *cli.App) *cobra.Command {
 
 func newExplain(a *cli.App) *cobra.Command {
 	return session.NewVerb(a, session.Verb[*pb.ExplainSyncResponse]{
-		Use: "explain NAME", Short: "Say what a sync is doing or waiting for", Example: "  godwit sync explain nightly",
+		Use: "explain NAME", Short: "Explain what a sync is doing or waiting for", Example: "  godwit sync explain nightly",
 		Do: (*session.Session).ExplainSync,
 		Print: func(a *cli.App, m *pb.ExplainSyncResponse) error {
 			return a.Print(m, func(w io.Writer) {

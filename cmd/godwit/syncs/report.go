@@ -29,7 +29,7 @@ func entriesCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *
 	var t session.Target
 	t.Add(cmd)
 	a.Format = cli.Table
-	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json has an object on each line", cli.Table, cli.JSON, cli.YAML, formatCSV)
+	option.AddWord(cmd, &a.Format, "output", "o", "format of the entries; json prints one object per line", cli.Table, cli.JSON, cli.YAML, formatCSV)
 	cmd.Args = cli.Arguments(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return t.With(cmd.Context(), a, func(s *session.Session) error { return work(cmd.Context(), s, args[0]) })

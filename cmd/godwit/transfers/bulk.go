@@ -25,8 +25,8 @@ type selectionFlags struct {
 
 func (c *selectionFlags) add(cmd *cobra.Command) {
 	c.filters.add(cmd)
-	cmd.Flags().BoolVar(&c.all, "all", false, "all that it can be done to")
-	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "change nothing, say how many and which it would be")
+	cmd.Flags().BoolVar(&c.all, "all", false, "select all transfers to which the command applies")
+	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers, and change nothing")
 }
 
 // request returns the request for selected transfers, nil if they are named.

@@ -14,10 +14,10 @@ func newTransferCancel(a *cli.App) *cobra.Command {
 	var selection selectionFlags
 	cmd := &cobra.Command{
 		Use:   "cancel [ID...]",
-		Short: "End transfers for good and remove their bytes",
-		Long: `End transfers for good and remove their bytes. Of an upload the server is asked to
-forget what has arrived, where its protocol can; what became of a request under
-way is for the server to say.`,
+		Short: "Cancel transfers and delete their partial data",
+		Long: `Cancel transfers permanently and delete their partial data. For an upload, godwit asks the server to
+discard what it has received, if the protocol allows that. The server may still complete a request
+that was already sent.`,
 		Example: `  godwit transfer cancel ID
   godwit transfer cancel --label project=apollo --dry-run`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
@@ -34,7 +34,7 @@ way is for the server to say.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why, for those who look at it later")
+	cmd.Flags().StringVar(&reason, "reason", "", "record this `text` as the reason")
 	selection.add(cmd)
 	t.Add(cmd)
 	a.AddOutput(cmd)

@@ -13,10 +13,9 @@ func newTransferCat(a *cli.App) *cobra.Command {
 	var offset option.Bytes
 	cmd := &cobra.Command{
 		Use:   "cat ID",
-		Short: "Write the result, or the answer to an upload, to standard output",
-		Long: `Write the result to standard output, following the transfer to its end. Of an
-upload that is what the server answered last, its first 64 KiB: of one that has
-not ended it is waited for.`,
+		Short: "Print a downloaded file, or the response to an upload",
+		Long: `Write a download to standard output as it arrives. For an upload, wait until it has ended and print
+the first 64 KiB of the server's last response.`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
@@ -24,7 +23,7 @@ not ended it is waited for.`,
 			})
 		},
 	}
-	cmd.Flags().Var(&offset, "offset", "begin at this byte")
+	cmd.Flags().Var(&offset, "offset", "start at this byte offset")
 	t.Add(cmd)
 	return cmd
 }

@@ -18,14 +18,14 @@ type listFilters struct {
 
 func (f *listFilters) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringSliceVar(&f.statuses, "status", nil, "only those with this `status` (repeat)")
-	fs.StringArrayVar(&f.labels, "label", nil, "only those with the label `key=value` (repeat; all must match)")
-	option.AddWord(cmd, &f.direction, "direction", "", "only those in this direction", "download", "upload")
-	fs.StringVar(&f.group, "group", "", "only those of the transfer group of this `name`")
-	fs.StringVar(&f.completionGroup, "completion-group", "", "only those of the completion group with this `id`")
-	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "leave out those whose end was acknowledged")
-	fs.BoolVar(&f.attention, "needs-attention", false, "only those that failed or wait for somebody")
-	fs.StringVar(&f.search, "search", "", "only those with this `text` in their id or in a URL")
+	fs.StringSliceVar(&f.statuses, "status", nil, "select transfers with this `status` (repeatable)")
+	fs.StringArrayVar(&f.labels, "label", nil, "select transfers with the label `key=value` (repeatable; all must match)")
+	option.AddWord(cmd, &f.direction, "direction", "", "select downloads or uploads", "download", "upload")
+	fs.StringVar(&f.group, "group", "", "select the members of the transfer group with this `name`")
+	fs.StringVar(&f.completionGroup, "completion-group", "", "select the members of the completion group with this `ID`")
+	fs.BoolVar(&f.unacknowledged, "unacknowledged", false, "skip transfers that were marked as seen with 'transfer ack'")
+	fs.BoolVar(&f.attention, "needs-attention", false, "select transfers that have failed or wait for user action")
+	fs.StringVar(&f.search, "search", "", "select transfers with this `text` in their ID or URLs")
 }
 
 func (f *listFilters) request() (*pb.ListTransfersRequest, error) {

@@ -45,10 +45,10 @@ func newTransferLs(a *cli.App) *cobra.Command {
 	}
 	f.filters.add(cmd)
 	fs := cmd.Flags()
-	fs.BoolVar(&f.newestFirst, "newest-first", false, "begin with the latest")
-	option.AddWord(cmd, &f.sort, "sort", "", "what to order by", "created", "ended", "size", "id")
-	fs.BoolVar(&f.reverse, "reverse", false, "begin with the latest, the largest or the last")
-	fs.IntVar(&f.limit, "limit", 0, "at most so many; 0 is all")
+	fs.BoolVar(&f.newestFirst, "newest-first", false, "list the newest transfers first")
+	option.AddWord(cmd, &f.sort, "sort", "", "sort by this field", "created", "ended", "size", "id")
+	fs.BoolVar(&f.reverse, "reverse", false, "reverse the order")
+	fs.IntVar(&f.limit, "limit", 0, "list at most this many transfers; 0 for all")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

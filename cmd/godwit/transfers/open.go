@@ -16,10 +16,9 @@ func newTransferOpen(a *cli.App) *cobra.Command {
 	var validity string
 	cmd := &cobra.Command{
 		Use:   "open ID",
-		Short: "Print a URL of the content, for players, browsers and curl",
-		Long: `Print a URL under which the content of a download can be read without a token,
-while it is downloaded too. Whoever has the URL can read this content, and do nothing
-else, until the URL expires.`,
+		Short: "Print a URL that serves a download to players, browsers and curl",
+		Long: `Print a URL that serves a download without a token, even while the download is running. Until the
+URL expires, anyone who has it can read this one file.`,
 		Example: `  mpv "$(godwit transfer open film)"
   curl -r 0-1023 "$(godwit transfer open big --for 1h)"`,
 		Args: cli.Arguments(1, 1),
@@ -40,7 +39,7 @@ else, until the URL expires.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&validity, "for", "24h", "how long the URL works, 7d at most")
+	cmd.Flags().StringVar(&validity, "for", "24h", "keep the URL valid for this `duration`, at most 7d")
 	t.Add(cmd)
 	return cmd
 }

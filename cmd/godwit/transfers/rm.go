@@ -16,10 +16,9 @@ func newTransferRm(a *cli.App) *cobra.Command {
 	var selection selectionFlags
 	cmd := &cobra.Command{
 		Use:   "rm [ID...]",
-		Short: "Delete transfers that have ended; their results stay",
-		Long: `Delete transfers that have ended, with the bytes that a failed one keeps to be
-retried. What was published or has been sent stays. A transfer that has not ended is
-canceled first.`,
+		Short: "Remove the records of transfers; finished files stay",
+		Long: `Remove the records of transfers, and the partial data that failed transfers keep for a retry.
+Downloaded and uploaded files stay. An unfinished transfer is canceled first.`,
 		Example: `  godwit transfer rm ID
   godwit transfer rm --status completed,canceled`,
 		RunE: func(cmd *cobra.Command, ids []string) error {

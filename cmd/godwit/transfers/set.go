@@ -35,14 +35,15 @@ func newTransferSet(a *cli.App) *cobra.Command {
 	var f setFlags
 	cmd := &cobra.Command{
 		Use:   "set ID...",
-		Short: "Change URL, headers, priority, cost policy, rate, start or groups of transfers",
-		Long: `Change transfers that have not ended. URL and headers change only while a transfer
-does not run: pause it first. A header given takes the place of those of its name.
-A URL on another server drops the login and other credentials; give them again.
-From a changed URL a download goes on where it was if the content is the same, and
-begins again otherwise; --url replaces its mirrors too. An upload keeps what the same
-server has of it. An empty --group leaves the group; --completion-group joins another
-one when the one before has ended.`,
+		Short: "Change the URL, headers, rate or scheduling of transfers",
+		Long: `Change unfinished transfers. To change the URL or headers, pause the transfer first.
+
+A header replaces existing headers of the same name. A URL on another server drops the login and other
+credentials, so pass them again. With a new URL, a download resumes if the file is the same and starts
+over otherwise; --url also replaces the mirrors. An upload to the same server resumes.
+
+An empty --group removes the transfer from its group. --completion-group works only if the transfer
+has no completion group or that group has ended.`,
 		Example: `  godwit transfer set 01J… --limit-rate 10M
   godwit transfer set 01J… --url https://example.com/big.iso?token=…`,
 		Args: cli.Arguments(1, -1),
@@ -60,19 +61,19 @@ one when the one before has ended.`,
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.url, "url", "", "fetch from this `URL`, or send to it, from now on")
-	fs.StringArrayVarP(&f.headers, "header", "H", nil, "request header `'Name: value'`, in place of those of its name (repeat)")
-	fs.StringArrayVar(&f.append, "append-header", nil, "request header `'Name: value'`, added to those of its name (repeat)")
-	fs.StringArrayVar(&f.remove, "remove-header", nil, "remove the request headers of this `name` (repeat)")
+	fs.StringVar(&f.url, "url", "", "use this `URL` as the source of a download or the destination of an upload")
+	fs.StringArrayVarP(&f.headers, "header", "H", nil, "set the request header `'Name: value'` (repeatable)")
+	fs.StringArrayVar(&f.append, "append-header", nil, "add the request header `'Name: value'` and keep others of that name (repeatable)")
+	fs.StringArrayVar(&f.remove, "remove-header", nil, "remove the request headers with this `name` (repeatable)")
 	fs.BoolVar(&f.replace, "replace-headers", false, "remove all request headers that are not given with -H")
-	option.AddWord(cmd, &f.priority, "priority", "", "order among waiting transfers", "low", "default", "high")
-	option.AddWord(cmd, &f.cost, "cost-policy", "", "over which networks it may run", "default", "unrestricted-only", "always")
-	fs.Var(&f.limitRate, "limit-rate", "bytes a second, such as 10M; 0 is no limit")
+	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
+	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M; 0 for no limit")
 	f.start.Add(fs)
-	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client follows it; =false lets it run without one")
-	fs.StringVar(&f.group, "group", "", "move to this transfer group, to none when empty")
-	fs.StringVar(&f.completionGroup, "completion-group", "", "join this completion group")
-	fs.StringVar(&f.etag, "etag", "", "change only this version of the transfer")
+	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
+	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
+	fs.StringVar(&f.completionGroup, "completion-group", "", "join the completion group with this `ID`")
+	fs.StringVar(&f.etag, "etag", "", "change the transfer only if it still has this `etag`")
 	t.Add(cmd)
 	a.AddOutput(cmd)
 	return cmd

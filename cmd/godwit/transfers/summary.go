@@ -20,7 +20,7 @@ import (
 func newTransferSummary(a *cli.App) *cobra.Command {
 	return new(session.Target).Command(a, &cobra.Command{
 		Use:   "summary",
-		Short: "Say in numbers what all nodes do, and what waits for somebody",
+		Short: "Show the totals of all nodes, and what needs attention",
 		Args:  cli.Arguments(0, 0),
 	}, func(ctx context.Context, s *session.Session, _ []string) error {
 		found, err := s.Summary(ctx)

@@ -18,29 +18,29 @@ import (
 
 // New makes the commands.
 func New(a *cli.App) *cobra.Command {
-	return cli.Group("transfer", "Look at transfers and operate on them",
+	return cli.Group("transfer", "List, watch, pause, resume and cancel transfers",
 		`  godwit transfer ls --server http://127.0.0.1:7480
   godwit transfer pause ID
   godwit transfer explain ID`,
 		newTransferLs(a), newTransferSummary(a), newTransferWatch(a), newTransferSet(a), newTransferCat(a), newTransferOpen(a),
 		session.NewVerb(a, session.Verb[*pb.Transfer]{
-			Use: "show ID", Short: "Show all that is known of a transfer", Do: (*session.Session).Get,
+			Use: "show ID", Short: "Show the details of a transfer", Do: (*session.Session).Get,
 			Print: func(a *cli.App, t *pb.Transfer) error {
 				return a.Print(t, func(w io.Writer) { details(w, t, time.Now()) })
 			},
 		}),
 		session.NewVerb(a, session.Verb[*pb.ExplainTransferResponse]{
-			Use: "explain ID", Short: "Say why a transfer does not run, or what limits it", Print: printReasons,
+			Use: "explain ID", Short: "Explain why a transfer is waiting or slow", Print: printReasons,
 			Do: func(s *session.Session, ctx context.Context, id string) (*pb.ExplainTransferResponse, error) {
 				found, reasons, err := s.Explain(ctx, id)
 				return &pb.ExplainTransferResponse{Transfer: found, Reasons: reasons}, err
 			},
 		}),
-		newCommand(a, verb{name: "start", action: pb.BulkTransfersRequest_START, short: "Start transfers that were created without starting", do: (*session.Session).Start, runs: "IDLE"}),
-		newCommand(a, verb{name: "pause", action: pb.BulkTransfersRequest_PAUSE, short: "Pause transfers; their bytes are kept", do: (*session.Session).Pause}),
+		newCommand(a, verb{name: "start", action: pb.BulkTransfersRequest_START, short: "Start transfers that were created with --no-start", do: (*session.Session).Start, runs: "IDLE"}),
+		newCommand(a, verb{name: "pause", action: pb.BulkTransfersRequest_PAUSE, short: "Pause transfers; partial data is kept", do: (*session.Session).Pause}),
 		newCommand(a, verb{name: "resume", action: pb.BulkTransfersRequest_RESUME, short: "Resume paused transfers", do: (*session.Session).Resume, runs: "PAUSED"}),
-		newCommand(a, verb{name: "retry", action: pb.BulkTransfersRequest_RETRY, short: "Run failed transfers again with the bytes they have", do: (*session.Session).Retry, runs: "FAILED"}),
-		newCommand(a, verb{name: "ack", action: pb.BulkTransfersRequest_ACKNOWLEDGE, short: "Say that the ends of transfers were noticed", do: (*session.Session).Acknowledge}),
+		newCommand(a, verb{name: "retry", action: pb.BulkTransfersRequest_RETRY, short: "Retry failed transfers from where they stopped", do: (*session.Session).Retry, runs: "FAILED"}),
+		newCommand(a, verb{name: "ack", action: pb.BulkTransfersRequest_ACKNOWLEDGE, short: "Mark ended transfers as seen", do: (*session.Session).Acknowledge}),
 		newTransferCancel(a), newTransferRm(a),
 	)
 }

@@ -32,9 +32,9 @@ func newTransferWatch(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch [ID...]",
 		Short: "Show progress until all transfers have ended",
-		Long: `Show the progress of the transfers named, or of all that are under way, until all
-have ended. With -o json each change is one line on standard output. What was created
-with --while-attached runs meanwhile.`,
+		Long: `Show the progress of the named transfers, or of all unfinished transfers, until they have ended.
+With -o json, each change is one line on standard output. Transfers created with --while-attached run
+while you watch them.`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			ctx, cancel := cli.WithTimeout(cmd.Context(), w.timeout)
 			defer cancel()

@@ -1,0 +1,49 @@
+package help
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// group is a title with the names that belong under it, in their order and separated by spaces. A
+// name with * is a pattern, which applies to names that no group lists. The group without names
+// takes all that are left.
+type group struct{ title, names string }
+
+type groups []group
+
+// sort puts rows into sections by their names, and omits empty sections.
+func (all groups) sort(rows map[string]row) []section {
+	sections := make([]section, len(all))
+	names := slices.Sorted(maps.Keys(rows))
+	slices.SortStableFunc(names, func(a, b string) int {
+		_, first := all.find(a)
+		_, second := all.find(b)
+		return cmp.Compare(first, second)
+	})
+	for _, name := range names {
+		i, _ := all.find(name)
+		sections[i] = section{all[i].title, append(sections[i].rows, rows[name])}
+	}
+	return slices.DeleteFunc(sections, func(s section) bool { return s.rows == nil })
+}
+
+// find returns the group of a name and its position in that group.
+func (all groups) find(name string) (index, position int) {
+	exact := func(listed string) bool { return listed == name }
+	byPattern := func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // the patterns are constants
+		return matches
+	}
+	for _, matches := range []func(string) bool{exact, byPattern} {
+		for i, g := range all {
+			if position := slices.IndexFunc(strings.Fields(g.names), matches); position >= 0 {
+				return i, position
+			}
+		}
+	}
+	return slices.IndexFunc(all, func(g group) bool { return g.names == "" }), 0
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"godwit/cmd/godwit/cli"
+)
+
+// helpOf returns what a command prints for --help or --help-all on a terminal of some columns.
+func helpOf(t *testing.T, cmd *cobra.Command, flag string, columns int) string {
+	t.Helper()
+	var out strings.Builder
+	args := append(strings.Fields(cmd.CommandPath())[1:], flag)
+	root := newRoot(&cli.App{Stdout: &out, Args: args, Lookup: func(name string) (string, bool) { return fmt.Sprint(columns), name == "COLUMNS" }})
+	root.SetArgs(args)
+	if err := root.Execute(); err != nil {
+		t.Fatalf("%s %s: %v", cmd.CommandPath(), flag, err)
+	}
+	return out.String()
+}
+
+func forEachCommand(cmd *cobra.Command, visit func(*cobra.Command)) {
+	visit(cmd)
+	for _, sub := range cmd.Commands() {
+		forEachCommand(sub, visit)
+	}
+}
+
+func checkWidth(t *testing.T, text string, columns int) {
+	t.Helper()
+	for line := range strings.SplitSeq(text, "\n") {
+		if n := utf8.RuneCountInString(line); n > columns {
+			t.Errorf("a line has %d columns, want at most %d: %s", n, columns, line)
+		}
+	}
+}
+
+func TestHelpOfEveryCommand(t *testing.T) {
+	forEachCommand(newRoot(&cli.App{}), func(cmd *cobra.Command) {
+		short, all := helpOf(t, cmd, "--help", 200), helpOf(t, cmd, "--help-all", 200)
+		checkWidth(t, short+all, 100)
+		if n := strings.Count(short, "\n"); n > 50 {
+			t.Errorf("%s --help has %d lines, want at most 50: list its common flags in help/layout.go", cmd.CommandPath(), n)
+		}
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			row := regexp.MustCompile(`(?m)^  (-\w,|   ) --` + f.Name + `([ \[]|$)`)
+			if !f.Hidden && !strings.HasPrefix(f.Name, "help") && !row.MatchString(all) {
+				t.Errorf("%s --help-all lacks --%s", cmd.CommandPath(), f.Name)
+			}
+			if row.MatchString(all) && !row.MatchString(short) && !strings.Contains(short, "--help-all") {
+				t.Errorf("%s --help lacks --%s and does not mention --help-all", cmd.CommandPath(), f.Name)
+			}
+		})
+		for _, sub := range cmd.Commands() {
+			if !sub.Hidden && !strings.Contains(short, "\n  "+sub.Name()+" ") {
+				t.Errorf("%s --help lacks the command %s", cmd.CommandPath(), sub.Name())
+			}
+		}
+	})
+}
+
+func TestHelpFitsANarrowTerminal(t *testing.T) {
+	root := newRoot(&cli.App{})
+	for _, name := range []string{"get", "put", "sync", "serve"} {
+		cmd, _, _ := root.Find([]string{name})
+		checkWidth(t, helpOf(t, cmd, "--help", 80)+helpOf(t, cmd, "--help-all", 80), 80)
+	}
+}
