@@ -135,10 +135,30 @@ func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
 		settle(time.Minute)
 		sys.Abandon()
 		sys = b.node()
-		f.mustSync(sys.Syncs().Approve(b.Context(), "s"))
+		f.mustSync(sys.Syncs().Approve(b.Context(), "s", 0))
 		if run := f.awaitRun(sys, tree.StatusSucceeded); run.Counts.Done[tree.Deleted].Files != 3 {
 			b.Errorf("counts %+v", run.Counts)
 		}
+		f.wantEqualFolders()
+	})
+}
+
+// A later run may delete other files than those that the user has reviewed.
+func TestSyncDoesNotApproveDeletionsOfAnotherRun(t *testing.T) {
+	inBubble(t, 1, func(b *bubble) {
+		f := newBatchFixture(b, 0)
+		f.write(f.to, "extra", 3, 10)
+		sys := b.node()
+		reviewed := f.runSync(sys, tree.StatusHeld).Number
+		f.write(f.to, "more", 2, 10)
+		last := f.runSync(sys, tree.StatusHeld).Number
+		_, err := sys.Syncs().Approve(b.Context(), "s", reviewed)
+		settle(time.Minute)
+		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 5 {
+			b.Errorf("the destination has %v; approval: %v", names, err)
+		}
+		f.mustSync(sys.Syncs().Approve(b.Context(), "s", last))
+		f.awaitRun(sys, tree.StatusSucceeded)
 		f.wantEqualFolders()
 	})
 }
@@ -152,7 +172,7 @@ func TestSyncDoesNotApproveDeletionsOfOtherSettings(t *testing.T) {
 		f.runSync(sys, tree.StatusHeld)
 		f.settings.Filter.Exclude = []string{"extra*"}
 		f.mustSync(sys.Syncs().Create(b.Context(), &f.settings, true, false))
-		_, err := sys.Syncs().Approve(b.Context(), "s")
+		_, err := sys.Syncs().Approve(b.Context(), "s", 0)
 		settle(time.Minute)
 		if names, _ := os.ReadDir(f.to); err == nil || len(names) != 3 {
 			b.Errorf("the destination has %v; approval: %v", names, err)

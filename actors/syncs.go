@@ -118,9 +118,10 @@ func (s Syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
 	return s.ask(ctx, name, message.OpCancel)
 }
 
-// Approve carries out the deletions that the last run has held.
-func (s Syncs) Approve(ctx context.Context, name string) (*tree.State, error) {
-	return s.ask(ctx, name, message.OpApprove)
+// Approve carries out the deletions that the last run has held. Unless run is 0, it must be the
+// number of the last run.
+func (s Syncs) Approve(ctx context.Context, name string, run int64) (*tree.State, error) {
+	return s.requests.AskSync(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
 }
 
 // Delete removes a sync with its index. The files at the destination stay.

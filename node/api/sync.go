@@ -35,7 +35,8 @@ type Syncs interface {
 	Pause(ctx context.Context, name string) (*tree.State, error)
 	Resume(ctx context.Context, name string) (*tree.State, error)
 	Cancel(ctx context.Context, name string) (*tree.State, error)
-	Approve(ctx context.Context, name string) (*tree.State, error)
+	// Approve fails unless run is 0 or the number of the last run.
+	Approve(ctx context.Context, name string, run int64) (*tree.State, error)
 	Delete(ctx context.Context, name string) error
 	// Report yields the entries of the last run, page by page: those with one of the outcomes, or all.
 	Report(ctx context.Context, name string, only []tree.Outcome) iter.Seq2[[]tree.Entry, error]
@@ -159,7 +160,9 @@ func (s syncService) GetSync(ctx context.Context, req *connect.Request[pb.GetSyn
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(s.detailed(ctx, state, runOf(state, 0))), nil
+	m := s.detailed(ctx, state, runOf(state, 0))
+	m.Runs = translate.ToSyncRuns(state.Runs)
+	return connect.NewResponse(m), nil
 }
 
 func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.ExplainSyncRequest]) (*connect.Response[pb.ExplainSyncResponse], error) {
@@ -198,7 +201,9 @@ func (s syncService) CancelSync(ctx context.Context, req *connect.Request[pb.Can
 }
 
 func (s syncService) ApproveSync(ctx context.Context, req *connect.Request[pb.ApproveSyncRequest]) (*connect.Response[pb.Sync], error) {
-	return startedSync.call(ctx, req.Msg.GetName(), s.syncs.Approve)
+	return startedSync.call(ctx, req.Msg.GetName(), func(ctx context.Context, name string) (*tree.State, error) {
+		return s.syncs.Approve(ctx, name, int64(req.Msg.GetRun()))
+	})
 }
 
 func (s syncService) DeleteSync(ctx context.Context, req *connect.Request[pb.DeleteSyncRequest]) (*connect.Response[pb.DeleteSyncResponse], error) {

@@ -60,6 +60,8 @@ func (s syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
 }
 
 // Approve implements [api.Syncs].
-func (s syncs) Approve(ctx context.Context, name string) (*tree.State, error) {
-	return s.then(ctx, name, s.Syncs.Approve)
+func (s syncs) Approve(ctx context.Context, name string, run int64) (*tree.State, error) {
+	return s.then(ctx, name, func(ctx context.Context, name string) (*tree.State, error) {
+		return s.Syncs.Approve(ctx, name, run)
+	})
 }

@@ -2517,6 +2517,10 @@ components:
       properties:
         name:
           type: string
+        run:
+          description: The run whose deletions the caller has reviewed. If a later run has replaced it, the call fails with state.conflict. 0 approves the last run.
+          format: int32
+          type: integer
       type: object
     Attempt:
       description: Attempt is one request that opened the source.
@@ -4440,6 +4444,12 @@ components:
           format: date-time
           readOnly: true
           type: string
+        runs:
+          description: 'Output only: the last 10 runs, newest first. Only GetSync returns them.'
+          items:
+            $ref: '#/components/schemas/SyncRun'
+          readOnly: true
+          type: array
         status:
           description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
@@ -4612,6 +4622,43 @@ components:
         listing:
           description: The listings have not ended, so the totals may grow.
           type: boolean
+      type: object
+    SyncRun:
+      description: SyncRun summarizes one run. Its fields have the meaning of those in Sync.
+      properties:
+        bytesCopied:
+          description: The size of the new, changed and repaired files.
+          format: int64
+          type: string
+        counts:
+          $ref: '#/components/schemas/SyncCounts'
+        dryRun:
+          type: boolean
+        error:
+          $ref: '#/components/schemas/Error'
+        finishTime:
+          format: date-time
+          type: string
+        reason:
+          type: string
+        run:
+          format: int32
+          type: integer
+        runTime:
+          format: date-time
+          type: string
+        status:
+          description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          enum:
+            - IDLE
+            - RUNNING
+            - PAUSED
+            - NEEDS_APPROVAL
+            - COMPLETED
+            - INCOMPLETE
+            - FAILED
+            - CANCELED
+          type: string
       type: object
     Task:
       description: Task is what runs once when a completion group has fired, until it has succeeded or is given up.

@@ -33,17 +33,37 @@ func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
 	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), run.TaskID, validText(run.Reason)
 	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
 	m.IndexLost = run.IndexLost
-	files := func(o tree.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
-	m.Counts = &pb.SyncCounts{
-		New: files(tree.New), Changed: files(tree.Changed), Repaired: files(tree.Repaired), Adopted: files(tree.Adopted),
-		Unchanged: files(tree.Unchanged), Deleted: files(tree.Deleted), Skipped: files(tree.Skipped), Vanished: files(tree.Vanished),
-		Failed: files(tree.Failed),
-	}
-	m.Progress = syncProgress(run)
+	m.Counts, m.Progress = syncCounts(run), syncProgress(run)
 	if run.Err != nil {
 		m.Error = entryError(run.Err)
 	}
 	return m
+}
+
+// ToSyncRuns returns the summaries of runs.
+func ToSyncRuns(runs []tree.Run) []*pb.SyncRun {
+	all := make([]*pb.SyncRun, len(runs))
+	for i := range runs {
+		run := &runs[i]
+		all[i] = &pb.SyncRun{
+			Run: int32(run.Number), Status: syncStatuses[run.Status], DryRun: run.DryRun,
+			RunTime: moment(run.Started), FinishTime: moment(run.Finished),
+			Counts: syncCounts(run), BytesCopied: syncProgress(run).GetBytesCopied(), Reason: validText(run.Reason),
+		}
+		if run.Err != nil {
+			all[i].Error = entryError(run.Err)
+		}
+	}
+	return all
+}
+
+func syncCounts(run *tree.Run) *pb.SyncCounts {
+	files := func(o tree.Outcome) int32 { return int32(run.Counts.Done[o].Files) }
+	return &pb.SyncCounts{
+		New: files(tree.New), Changed: files(tree.Changed), Repaired: files(tree.Repaired), Adopted: files(tree.Adopted),
+		Unchanged: files(tree.Unchanged), Deleted: files(tree.Deleted), Skipped: files(tree.Skipped), Vanished: files(tree.Vanished),
+		Failed: files(tree.Failed),
+	}
 }
 
 // ToSyncFailures returns the messages for the failures of a run.

@@ -232,7 +232,7 @@ func (l *syncLogic) change(r *message.EntityRequest) *errcode.Error {
 		l.state.Queued = false
 		l.cancel()
 	case message.OpApprove:
-		return l.approve()
+		return l.approve(call.GetApprovedRun())
 	default:
 		return unreadable(r.Op)
 	}
@@ -299,10 +299,12 @@ func (l *syncLogic) cancel() {
 	}
 }
 
-// approve continues a held run with its deletions.
-func (l *syncLogic) approve() *errcode.Error {
+// approve continues a held run with its deletions. A number other than 0 names the run.
+func (l *syncLogic) approve(number int64) *errcode.Error {
 	last := l.state.Last()
 	switch {
+	case last != nil && number != 0 && number != last.Number:
+		return l.refuse(errcode.State, "the approval is not for the last run; review the deletions of the last run")
 	case last != nil && l.work.GetApproved(): // the request is repeated
 	case last == nil || last.Status != tree.StatusHeld || l.work.GetAnnounce():
 		return l.refuse(errcode.State, "no deletions wait for approval")

@@ -327,7 +327,7 @@ func (x SyncEntry_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SyncEntry_Outcome.Descriptor instead.
 func (SyncEntry_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{5, 0}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{6, 0}
 }
 
 // Sync copies the content of a folder or prefix into another. Each run copies what has changed
@@ -407,7 +407,9 @@ type Sync struct {
 	Node string `protobuf:"bytes,46,opt,name=node,proto3" json:"node,omitempty"`
 	// Output only: a part of the index was missing or damaged, so the run compared those files as
 	// a first run does.
-	IndexLost     bool `protobuf:"varint,47,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
+	IndexLost bool `protobuf:"varint,47,opt,name=index_lost,json=indexLost,proto3" json:"index_lost,omitempty"`
+	// Output only: the last 10 runs, newest first. Only GetSync returns them.
+	Runs          []*SyncRun `protobuf:"bytes,55,rep,name=runs,proto3" json:"runs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -687,6 +689,123 @@ func (x *Sync) GetIndexLost() bool {
 	return false
 }
 
+func (x *Sync) GetRuns() []*SyncRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+// SyncRun summarizes one run. Its fields have the meaning of those in Sync.
+type SyncRun struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Run        int32                  `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	Status     Sync_Status            `protobuf:"varint,2,opt,name=status,proto3,enum=godwit.v1.Sync_Status" json:"status,omitempty"`
+	DryRun     bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	RunTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=run_time,json=runTime,proto3" json:"run_time,omitempty"`
+	FinishTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
+	Counts     *SyncCounts            `protobuf:"bytes,6,opt,name=counts,proto3" json:"counts,omitempty"`
+	// The size of the new, changed and repaired files.
+	BytesCopied   int64  `protobuf:"varint,7,opt,name=bytes_copied,json=bytesCopied,proto3" json:"bytes_copied,omitempty"`
+	Reason        string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
+	Error         *Error `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SyncRun) Reset() {
+	*x = SyncRun{}
+	mi := &file_godwit_v1_sync_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SyncRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SyncRun) ProtoMessage() {}
+
+func (x *SyncRun) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_v1_sync_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SyncRun.ProtoReflect.Descriptor instead.
+func (*SyncRun) Descriptor() ([]byte, []int) {
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SyncRun) GetRun() int32 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *SyncRun) GetStatus() Sync_Status {
+	if x != nil {
+		return x.Status
+	}
+	return Sync_STATUS_UNSPECIFIED
+}
+
+func (x *SyncRun) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *SyncRun) GetRunTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RunTime
+	}
+	return nil
+}
+
+func (x *SyncRun) GetFinishTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FinishTime
+	}
+	return nil
+}
+
+func (x *SyncRun) GetCounts() *SyncCounts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *SyncRun) GetBytesCopied() int64 {
+	if x != nil {
+		return x.BytesCopied
+	}
+	return 0
+}
+
+func (x *SyncRun) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *SyncRun) GetError() *Error {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
 // SyncFilter selects files. A path is selected if it matches an include pattern, or there is
 // none, and matches no exclude pattern. A file that is not selected is never deleted.
 type SyncFilter struct {
@@ -708,7 +827,7 @@ type SyncFilter struct {
 
 func (x *SyncFilter) Reset() {
 	*x = SyncFilter{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_v1_sync_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +839,7 @@ func (x *SyncFilter) String() string {
 func (*SyncFilter) ProtoMessage() {}
 
 func (x *SyncFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[1]
+	mi := &file_godwit_v1_sync_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +852,7 @@ func (x *SyncFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFilter.ProtoReflect.Descriptor instead.
 func (*SyncFilter) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{1}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *SyncFilter) GetInclude() []string {
@@ -803,7 +922,7 @@ type SyncCounts struct {
 
 func (x *SyncCounts) Reset() {
 	*x = SyncCounts{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +934,7 @@ func (x *SyncCounts) String() string {
 func (*SyncCounts) ProtoMessage() {}
 
 func (x *SyncCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[2]
+	mi := &file_godwit_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +947,7 @@ func (x *SyncCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncCounts.ProtoReflect.Descriptor instead.
 func (*SyncCounts) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{2}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SyncCounts) GetNew() int32 {
@@ -911,7 +1030,7 @@ type SyncProgress struct {
 
 func (x *SyncProgress) Reset() {
 	*x = SyncProgress{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -923,7 +1042,7 @@ func (x *SyncProgress) String() string {
 func (*SyncProgress) ProtoMessage() {}
 
 func (x *SyncProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[3]
+	mi := &file_godwit_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -936,7 +1055,7 @@ func (x *SyncProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncProgress.ProtoReflect.Descriptor instead.
 func (*SyncProgress) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{3}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncProgress) GetFilesDone() int32 {
@@ -995,7 +1114,7 @@ type SyncFailure struct {
 
 func (x *SyncFailure) Reset() {
 	*x = SyncFailure{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_v1_sync_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1007,7 +1126,7 @@ func (x *SyncFailure) String() string {
 func (*SyncFailure) ProtoMessage() {}
 
 func (x *SyncFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[4]
+	mi := &file_godwit_v1_sync_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1020,7 +1139,7 @@ func (x *SyncFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncFailure.ProtoReflect.Descriptor instead.
 func (*SyncFailure) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{4}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SyncFailure) GetError() *Error {
@@ -1067,7 +1186,7 @@ type SyncEntry struct {
 
 func (x *SyncEntry) Reset() {
 	*x = SyncEntry{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_v1_sync_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1198,7 @@ func (x *SyncEntry) String() string {
 func (*SyncEntry) ProtoMessage() {}
 
 func (x *SyncEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[5]
+	mi := &file_godwit_v1_sync_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1211,7 @@ func (x *SyncEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncEntry.ProtoReflect.Descriptor instead.
 func (*SyncEntry) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{5}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncEntry) GetPath() string {
@@ -1165,7 +1284,7 @@ type CreateSyncRequest struct {
 
 func (x *CreateSyncRequest) Reset() {
 	*x = CreateSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_v1_sync_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1296,7 @@ func (x *CreateSyncRequest) String() string {
 func (*CreateSyncRequest) ProtoMessage() {}
 
 func (x *CreateSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[6]
+	mi := &file_godwit_v1_sync_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1309,7 @@ func (x *CreateSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSyncRequest.ProtoReflect.Descriptor instead.
 func (*CreateSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{6}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateSyncRequest) GetSync() *Sync {
@@ -1223,7 +1342,7 @@ type GetSyncRequest struct {
 
 func (x *GetSyncRequest) Reset() {
 	*x = GetSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1354,7 @@ func (x *GetSyncRequest) String() string {
 func (*GetSyncRequest) ProtoMessage() {}
 
 func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[7]
+	mi := &file_godwit_v1_sync_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1367,7 @@ func (x *GetSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSyncRequest.ProtoReflect.Descriptor instead.
 func (*GetSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{7}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetSyncRequest) GetName() string {
@@ -1269,7 +1388,7 @@ type ListSyncsRequest struct {
 
 func (x *ListSyncsRequest) Reset() {
 	*x = ListSyncsRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1281,7 +1400,7 @@ func (x *ListSyncsRequest) String() string {
 func (*ListSyncsRequest) ProtoMessage() {}
 
 func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[8]
+	mi := &file_godwit_v1_sync_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1294,7 +1413,7 @@ func (x *ListSyncsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncsRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{8}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListSyncsRequest) GetPageSize() int32 {
@@ -1322,7 +1441,7 @@ type ListSyncsResponse struct {
 
 func (x *ListSyncsResponse) Reset() {
 	*x = ListSyncsResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1453,7 @@ func (x *ListSyncsResponse) String() string {
 func (*ListSyncsResponse) ProtoMessage() {}
 
 func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[9]
+	mi := &file_godwit_v1_sync_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1466,7 @@ func (x *ListSyncsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncsResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncsResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{9}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListSyncsResponse) GetSyncs() []*Sync {
@@ -1375,7 +1494,7 @@ type RunSyncRequest struct {
 
 func (x *RunSyncRequest) Reset() {
 	*x = RunSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1387,7 +1506,7 @@ func (x *RunSyncRequest) String() string {
 func (*RunSyncRequest) ProtoMessage() {}
 
 func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[10]
+	mi := &file_godwit_v1_sync_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1400,7 +1519,7 @@ func (x *RunSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunSyncRequest.ProtoReflect.Descriptor instead.
 func (*RunSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{10}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RunSyncRequest) GetName() string {
@@ -1426,7 +1545,7 @@ type PauseSyncRequest struct {
 
 func (x *PauseSyncRequest) Reset() {
 	*x = PauseSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1557,7 @@ func (x *PauseSyncRequest) String() string {
 func (*PauseSyncRequest) ProtoMessage() {}
 
 func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[11]
+	mi := &file_godwit_v1_sync_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1570,7 @@ func (x *PauseSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSyncRequest.ProtoReflect.Descriptor instead.
 func (*PauseSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{11}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PauseSyncRequest) GetName() string {
@@ -1470,7 +1589,7 @@ type ResumeSyncRequest struct {
 
 func (x *ResumeSyncRequest) Reset() {
 	*x = ResumeSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1601,7 @@ func (x *ResumeSyncRequest) String() string {
 func (*ResumeSyncRequest) ProtoMessage() {}
 
 func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[12]
+	mi := &file_godwit_v1_sync_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1614,7 @@ func (x *ResumeSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSyncRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{12}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResumeSyncRequest) GetName() string {
@@ -1514,7 +1633,7 @@ type CancelSyncRequest struct {
 
 func (x *CancelSyncRequest) Reset() {
 	*x = CancelSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1645,7 @@ func (x *CancelSyncRequest) String() string {
 func (*CancelSyncRequest) ProtoMessage() {}
 
 func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[13]
+	mi := &file_godwit_v1_sync_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1658,7 @@ func (x *CancelSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSyncRequest.ProtoReflect.Descriptor instead.
 func (*CancelSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{13}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CancelSyncRequest) GetName() string {
@@ -1550,15 +1669,18 @@ func (x *CancelSyncRequest) GetName() string {
 }
 
 type ApproveSyncRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The run whose deletions the caller has reviewed. If a later run has replaced it, the call
+	// fails with state.conflict. 0 approves the last run.
+	Run           int32 `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApproveSyncRequest) Reset() {
 	*x = ApproveSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1692,7 @@ func (x *ApproveSyncRequest) String() string {
 func (*ApproveSyncRequest) ProtoMessage() {}
 
 func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[14]
+	mi := &file_godwit_v1_sync_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1705,7 @@ func (x *ApproveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveSyncRequest.ProtoReflect.Descriptor instead.
 func (*ApproveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{14}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ApproveSyncRequest) GetName() string {
@@ -1591,6 +1713,13 @@ func (x *ApproveSyncRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *ApproveSyncRequest) GetRun() int32 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
 }
 
 type DeleteSyncRequest struct {
@@ -1602,7 +1731,7 @@ type DeleteSyncRequest struct {
 
 func (x *DeleteSyncRequest) Reset() {
 	*x = DeleteSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1743,7 @@ func (x *DeleteSyncRequest) String() string {
 func (*DeleteSyncRequest) ProtoMessage() {}
 
 func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[15]
+	mi := &file_godwit_v1_sync_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1756,7 @@ func (x *DeleteSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{15}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeleteSyncRequest) GetName() string {
@@ -1645,7 +1774,7 @@ type DeleteSyncResponse struct {
 
 func (x *DeleteSyncResponse) Reset() {
 	*x = DeleteSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1786,7 @@ func (x *DeleteSyncResponse) String() string {
 func (*DeleteSyncResponse) ProtoMessage() {}
 
 func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[16]
+	mi := &file_godwit_v1_sync_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1799,7 @@ func (x *DeleteSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSyncResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{16}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
 }
 
 type ExplainSyncRequest struct {
@@ -1682,7 +1811,7 @@ type ExplainSyncRequest struct {
 
 func (x *ExplainSyncRequest) Reset() {
 	*x = ExplainSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1823,7 @@ func (x *ExplainSyncRequest) String() string {
 func (*ExplainSyncRequest) ProtoMessage() {}
 
 func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[17]
+	mi := &file_godwit_v1_sync_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +1836,7 @@ func (x *ExplainSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncRequest.ProtoReflect.Descriptor instead.
 func (*ExplainSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{17}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExplainSyncRequest) GetName() string {
@@ -1728,7 +1857,7 @@ type ExplainSyncResponse struct {
 
 func (x *ExplainSyncResponse) Reset() {
 	*x = ExplainSyncResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1869,7 @@ func (x *ExplainSyncResponse) String() string {
 func (*ExplainSyncResponse) ProtoMessage() {}
 
 func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[18]
+	mi := &file_godwit_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1882,7 @@ func (x *ExplainSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainSyncResponse.ProtoReflect.Descriptor instead.
 func (*ExplainSyncResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{18}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExplainSyncResponse) GetSync() *Sync {
@@ -1781,7 +1910,7 @@ type WatchSyncRequest struct {
 
 func (x *WatchSyncRequest) Reset() {
 	*x = WatchSyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +1922,7 @@ func (x *WatchSyncRequest) String() string {
 func (*WatchSyncRequest) ProtoMessage() {}
 
 func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[19]
+	mi := &file_godwit_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +1935,7 @@ func (x *WatchSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchSyncRequest.ProtoReflect.Descriptor instead.
 func (*WatchSyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{19}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WatchSyncRequest) GetName() string {
@@ -1834,7 +1963,7 @@ type ListSyncEntriesRequest struct {
 
 func (x *ListSyncEntriesRequest) Reset() {
 	*x = ListSyncEntriesRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1975,7 @@ func (x *ListSyncEntriesRequest) String() string {
 func (*ListSyncEntriesRequest) ProtoMessage() {}
 
 func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[20]
+	mi := &file_godwit_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +1988,7 @@ func (x *ListSyncEntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesRequest.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{20}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListSyncEntriesRequest) GetName() string {
@@ -1885,7 +2014,7 @@ type ListSyncEntriesResponse struct {
 
 func (x *ListSyncEntriesResponse) Reset() {
 	*x = ListSyncEntriesResponse{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2026,7 @@ func (x *ListSyncEntriesResponse) String() string {
 func (*ListSyncEntriesResponse) ProtoMessage() {}
 
 func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[21]
+	mi := &file_godwit_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2039,7 @@ func (x *ListSyncEntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSyncEntriesResponse.ProtoReflect.Descriptor instead.
 func (*ListSyncEntriesResponse) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{21}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListSyncEntriesResponse) GetEntries() []*SyncEntry {
@@ -1931,7 +2060,7 @@ type VerifySyncRequest struct {
 
 func (x *VerifySyncRequest) Reset() {
 	*x = VerifySyncRequest{}
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2072,7 @@ func (x *VerifySyncRequest) String() string {
 func (*VerifySyncRequest) ProtoMessage() {}
 
 func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_godwit_v1_sync_proto_msgTypes[22]
+	mi := &file_godwit_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2085,7 @@ func (x *VerifySyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifySyncRequest.ProtoReflect.Descriptor instead.
 func (*VerifySyncRequest) Descriptor() ([]byte, []int) {
-	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{22}
+	return file_godwit_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *VerifySyncRequest) GetName() string {
@@ -1977,7 +2106,7 @@ var File_godwit_v1_sync_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\n" +
-	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xc9\x0e\n" +
+	"\x14godwit/v1/sync.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18godwit/v1/transfer.proto\"\xf1\x0e\n" +
 	"\x04Sync\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\btemplate\x18\x02 \x01(\v2\x13.godwit.v1.TransferR\btemplate\x12-\n" +
@@ -2019,7 +2148,8 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x06paused\x18- \x01(\bR\x06paused\x12\x12\n" +
 	"\x04node\x18. \x01(\tR\x04node\x12\x1d\n" +
 	"\n" +
-	"index_lost\x18/ \x01(\bR\tindexLost\x1a<\n" +
+	"index_lost\x18/ \x01(\bR\tindexLost\x12&\n" +
+	"\x04runs\x187 \x03(\v2\x12.godwit.v1.SyncRunR\x04runs\x1a<\n" +
 	"\x0eChecksumsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
@@ -2050,7 +2180,18 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x04SKIP\x10\x01\x12\b\n" +
 	"\x04KEEP\x10\x02\x12\n" +
 	"\n" +
-	"\x06FOLLOW\x10\x03\"\xf4\x01\n" +
+	"\x06FOLLOW\x10\x03\"\xea\x02\n" +
+	"\aSyncRun\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x05R\x03run\x12.\n" +
+	"\x06status\x18\x02 \x01(\x0e2\x16.godwit.v1.Sync.StatusR\x06status\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x125\n" +
+	"\brun_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\arunTime\x12;\n" +
+	"\vfinish_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"finishTime\x12-\n" +
+	"\x06counts\x18\x06 \x01(\v2\x15.godwit.v1.SyncCountsR\x06counts\x12!\n" +
+	"\fbytes_copied\x18\a \x01(\x03R\vbytesCopied\x12\x16\n" +
+	"\x06reason\x18\b \x01(\tR\x06reason\x12&\n" +
+	"\x05error\x18\t \x01(\v2\x10.godwit.v1.ErrorR\x05error\"\xf4\x01\n" +
 	"\n" +
 	"SyncFilter\x12\x18\n" +
 	"\ainclude\x18\x01 \x03(\tR\ainclude\x12\x18\n" +
@@ -2128,9 +2269,10 @@ const file_godwit_v1_sync_proto_rawDesc = "" +
 	"\x11ResumeSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
 	"\x11CancelSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"(\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\":\n" +
 	"\x12ApproveSyncRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"'\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03run\x18\x02 \x01(\x05R\x03run\"'\n" +
 	"\x11DeleteSyncRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x14\n" +
 	"\x12DeleteSyncResponse\"(\n" +
@@ -2183,7 +2325,7 @@ func file_godwit_v1_sync_proto_rawDescGZIP() []byte {
 }
 
 var file_godwit_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_godwit_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Status)(0),                // 0: godwit.v1.Sync.Status
 	(Sync_Compare)(0),               // 1: godwit.v1.Sync.Compare
@@ -2191,100 +2333,107 @@ var file_godwit_v1_sync_proto_goTypes = []any{
 	(Sync_Links)(0),                 // 3: godwit.v1.Sync.Links
 	(SyncEntry_Outcome)(0),          // 4: godwit.v1.SyncEntry.Outcome
 	(*Sync)(nil),                    // 5: godwit.v1.Sync
-	(*SyncFilter)(nil),              // 6: godwit.v1.SyncFilter
-	(*SyncCounts)(nil),              // 7: godwit.v1.SyncCounts
-	(*SyncProgress)(nil),            // 8: godwit.v1.SyncProgress
-	(*SyncFailure)(nil),             // 9: godwit.v1.SyncFailure
-	(*SyncEntry)(nil),               // 10: godwit.v1.SyncEntry
-	(*CreateSyncRequest)(nil),       // 11: godwit.v1.CreateSyncRequest
-	(*GetSyncRequest)(nil),          // 12: godwit.v1.GetSyncRequest
-	(*ListSyncsRequest)(nil),        // 13: godwit.v1.ListSyncsRequest
-	(*ListSyncsResponse)(nil),       // 14: godwit.v1.ListSyncsResponse
-	(*RunSyncRequest)(nil),          // 15: godwit.v1.RunSyncRequest
-	(*PauseSyncRequest)(nil),        // 16: godwit.v1.PauseSyncRequest
-	(*ResumeSyncRequest)(nil),       // 17: godwit.v1.ResumeSyncRequest
-	(*CancelSyncRequest)(nil),       // 18: godwit.v1.CancelSyncRequest
-	(*ApproveSyncRequest)(nil),      // 19: godwit.v1.ApproveSyncRequest
-	(*DeleteSyncRequest)(nil),       // 20: godwit.v1.DeleteSyncRequest
-	(*DeleteSyncResponse)(nil),      // 21: godwit.v1.DeleteSyncResponse
-	(*ExplainSyncRequest)(nil),      // 22: godwit.v1.ExplainSyncRequest
-	(*ExplainSyncResponse)(nil),     // 23: godwit.v1.ExplainSyncResponse
-	(*WatchSyncRequest)(nil),        // 24: godwit.v1.WatchSyncRequest
-	(*ListSyncEntriesRequest)(nil),  // 25: godwit.v1.ListSyncEntriesRequest
-	(*ListSyncEntriesResponse)(nil), // 26: godwit.v1.ListSyncEntriesResponse
-	(*VerifySyncRequest)(nil),       // 27: godwit.v1.VerifySyncRequest
-	nil,                             // 28: godwit.v1.Sync.ChecksumsEntry
-	(*Transfer)(nil),                // 29: godwit.v1.Transfer
-	(ExistsPolicy_IfExists)(0),      // 30: godwit.v1.ExistsPolicy.IfExists
-	(*durationpb.Duration)(nil),     // 31: google.protobuf.Duration
-	(*Webhook)(nil),                 // 32: godwit.v1.Webhook
-	(*Notification)(nil),            // 33: godwit.v1.Notification
-	(*Error)(nil),                   // 34: godwit.v1.Error
-	(*timestamppb.Timestamp)(nil),   // 35: google.protobuf.Timestamp
+	(*SyncRun)(nil),                 // 6: godwit.v1.SyncRun
+	(*SyncFilter)(nil),              // 7: godwit.v1.SyncFilter
+	(*SyncCounts)(nil),              // 8: godwit.v1.SyncCounts
+	(*SyncProgress)(nil),            // 9: godwit.v1.SyncProgress
+	(*SyncFailure)(nil),             // 10: godwit.v1.SyncFailure
+	(*SyncEntry)(nil),               // 11: godwit.v1.SyncEntry
+	(*CreateSyncRequest)(nil),       // 12: godwit.v1.CreateSyncRequest
+	(*GetSyncRequest)(nil),          // 13: godwit.v1.GetSyncRequest
+	(*ListSyncsRequest)(nil),        // 14: godwit.v1.ListSyncsRequest
+	(*ListSyncsResponse)(nil),       // 15: godwit.v1.ListSyncsResponse
+	(*RunSyncRequest)(nil),          // 16: godwit.v1.RunSyncRequest
+	(*PauseSyncRequest)(nil),        // 17: godwit.v1.PauseSyncRequest
+	(*ResumeSyncRequest)(nil),       // 18: godwit.v1.ResumeSyncRequest
+	(*CancelSyncRequest)(nil),       // 19: godwit.v1.CancelSyncRequest
+	(*ApproveSyncRequest)(nil),      // 20: godwit.v1.ApproveSyncRequest
+	(*DeleteSyncRequest)(nil),       // 21: godwit.v1.DeleteSyncRequest
+	(*DeleteSyncResponse)(nil),      // 22: godwit.v1.DeleteSyncResponse
+	(*ExplainSyncRequest)(nil),      // 23: godwit.v1.ExplainSyncRequest
+	(*ExplainSyncResponse)(nil),     // 24: godwit.v1.ExplainSyncResponse
+	(*WatchSyncRequest)(nil),        // 25: godwit.v1.WatchSyncRequest
+	(*ListSyncEntriesRequest)(nil),  // 26: godwit.v1.ListSyncEntriesRequest
+	(*ListSyncEntriesResponse)(nil), // 27: godwit.v1.ListSyncEntriesResponse
+	(*VerifySyncRequest)(nil),       // 28: godwit.v1.VerifySyncRequest
+	nil,                             // 29: godwit.v1.Sync.ChecksumsEntry
+	(*Transfer)(nil),                // 30: godwit.v1.Transfer
+	(ExistsPolicy_IfExists)(0),      // 31: godwit.v1.ExistsPolicy.IfExists
+	(*durationpb.Duration)(nil),     // 32: google.protobuf.Duration
+	(*Webhook)(nil),                 // 33: godwit.v1.Webhook
+	(*Notification)(nil),            // 34: godwit.v1.Notification
+	(*Error)(nil),                   // 35: godwit.v1.Error
+	(*timestamppb.Timestamp)(nil),   // 36: google.protobuf.Timestamp
 }
 var file_godwit_v1_sync_proto_depIdxs = []int32{
-	29, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
-	6,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
+	30, // 0: godwit.v1.Sync.template:type_name -> godwit.v1.Transfer
+	7,  // 1: godwit.v1.Sync.filter:type_name -> godwit.v1.SyncFilter
 	1,  // 2: godwit.v1.Sync.compare:type_name -> godwit.v1.Sync.Compare
-	30, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
+	31, // 3: godwit.v1.Sync.if_exists:type_name -> godwit.v1.ExistsPolicy.IfExists
 	2,  // 4: godwit.v1.Sync.delete:type_name -> godwit.v1.Sync.Delete
 	3,  // 5: godwit.v1.Sync.links:type_name -> godwit.v1.Sync.Links
-	28, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
-	31, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
-	32, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
-	33, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
+	29, // 6: godwit.v1.Sync.checksums:type_name -> godwit.v1.Sync.ChecksumsEntry
+	32, // 7: godwit.v1.Sync.every:type_name -> google.protobuf.Duration
+	33, // 8: godwit.v1.Sync.webhook:type_name -> godwit.v1.Webhook
+	34, // 9: godwit.v1.Sync.notifications:type_name -> godwit.v1.Notification
 	0,  // 10: godwit.v1.Sync.status:type_name -> godwit.v1.Sync.Status
-	7,  // 11: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
-	8,  // 12: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
-	9,  // 13: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
-	34, // 14: godwit.v1.Sync.error:type_name -> godwit.v1.Error
-	35, // 15: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
-	35, // 16: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
-	35, // 17: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
-	35, // 18: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
-	35, // 19: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
-	31, // 20: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
-	31, // 21: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
-	34, // 22: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
-	4,  // 23: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
-	35, // 24: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
-	34, // 25: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
-	5,  // 26: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
-	5,  // 27: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
-	5,  // 28: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
-	4,  // 29: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
-	10, // 30: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
-	11, // 31: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
-	12, // 32: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
-	13, // 33: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
-	15, // 34: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
-	16, // 35: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
-	17, // 36: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
-	18, // 37: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
-	19, // 38: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
-	20, // 39: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
-	22, // 40: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
-	24, // 41: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
-	25, // 42: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
-	27, // 43: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
-	5,  // 44: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
-	5,  // 45: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
-	14, // 46: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
-	5,  // 47: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
-	5,  // 48: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
-	5,  // 49: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
-	5,  // 50: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
-	5,  // 51: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
-	21, // 52: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
-	23, // 53: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
-	5,  // 54: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
-	26, // 55: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
-	26, // 56: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
-	44, // [44:57] is the sub-list for method output_type
-	31, // [31:44] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	8,  // 11: godwit.v1.Sync.counts:type_name -> godwit.v1.SyncCounts
+	9,  // 12: godwit.v1.Sync.progress:type_name -> godwit.v1.SyncProgress
+	10, // 13: godwit.v1.Sync.failures:type_name -> godwit.v1.SyncFailure
+	35, // 14: godwit.v1.Sync.error:type_name -> godwit.v1.Error
+	36, // 15: godwit.v1.Sync.create_time:type_name -> google.protobuf.Timestamp
+	36, // 16: godwit.v1.Sync.run_time:type_name -> google.protobuf.Timestamp
+	36, // 17: godwit.v1.Sync.finish_time:type_name -> google.protobuf.Timestamp
+	36, // 18: godwit.v1.Sync.success_time:type_name -> google.protobuf.Timestamp
+	36, // 19: godwit.v1.Sync.next_run_time:type_name -> google.protobuf.Timestamp
+	6,  // 20: godwit.v1.Sync.runs:type_name -> godwit.v1.SyncRun
+	0,  // 21: godwit.v1.SyncRun.status:type_name -> godwit.v1.Sync.Status
+	36, // 22: godwit.v1.SyncRun.run_time:type_name -> google.protobuf.Timestamp
+	36, // 23: godwit.v1.SyncRun.finish_time:type_name -> google.protobuf.Timestamp
+	8,  // 24: godwit.v1.SyncRun.counts:type_name -> godwit.v1.SyncCounts
+	35, // 25: godwit.v1.SyncRun.error:type_name -> godwit.v1.Error
+	32, // 26: godwit.v1.SyncFilter.min_age:type_name -> google.protobuf.Duration
+	32, // 27: godwit.v1.SyncFilter.max_age:type_name -> google.protobuf.Duration
+	35, // 28: godwit.v1.SyncFailure.error:type_name -> godwit.v1.Error
+	4,  // 29: godwit.v1.SyncEntry.outcome:type_name -> godwit.v1.SyncEntry.Outcome
+	36, // 30: godwit.v1.SyncEntry.mod_time:type_name -> google.protobuf.Timestamp
+	35, // 31: godwit.v1.SyncEntry.error:type_name -> godwit.v1.Error
+	5,  // 32: godwit.v1.CreateSyncRequest.sync:type_name -> godwit.v1.Sync
+	5,  // 33: godwit.v1.ListSyncsResponse.syncs:type_name -> godwit.v1.Sync
+	5,  // 34: godwit.v1.ExplainSyncResponse.sync:type_name -> godwit.v1.Sync
+	4,  // 35: godwit.v1.ListSyncEntriesRequest.outcomes:type_name -> godwit.v1.SyncEntry.Outcome
+	11, // 36: godwit.v1.ListSyncEntriesResponse.entries:type_name -> godwit.v1.SyncEntry
+	12, // 37: godwit.v1.SyncService.CreateSync:input_type -> godwit.v1.CreateSyncRequest
+	13, // 38: godwit.v1.SyncService.GetSync:input_type -> godwit.v1.GetSyncRequest
+	14, // 39: godwit.v1.SyncService.ListSyncs:input_type -> godwit.v1.ListSyncsRequest
+	16, // 40: godwit.v1.SyncService.RunSync:input_type -> godwit.v1.RunSyncRequest
+	17, // 41: godwit.v1.SyncService.PauseSync:input_type -> godwit.v1.PauseSyncRequest
+	18, // 42: godwit.v1.SyncService.ResumeSync:input_type -> godwit.v1.ResumeSyncRequest
+	19, // 43: godwit.v1.SyncService.CancelSync:input_type -> godwit.v1.CancelSyncRequest
+	20, // 44: godwit.v1.SyncService.ApproveSync:input_type -> godwit.v1.ApproveSyncRequest
+	21, // 45: godwit.v1.SyncService.DeleteSync:input_type -> godwit.v1.DeleteSyncRequest
+	23, // 46: godwit.v1.SyncService.ExplainSync:input_type -> godwit.v1.ExplainSyncRequest
+	25, // 47: godwit.v1.SyncService.WatchSync:input_type -> godwit.v1.WatchSyncRequest
+	26, // 48: godwit.v1.SyncService.ListSyncEntries:input_type -> godwit.v1.ListSyncEntriesRequest
+	28, // 49: godwit.v1.SyncService.VerifySync:input_type -> godwit.v1.VerifySyncRequest
+	5,  // 50: godwit.v1.SyncService.CreateSync:output_type -> godwit.v1.Sync
+	5,  // 51: godwit.v1.SyncService.GetSync:output_type -> godwit.v1.Sync
+	15, // 52: godwit.v1.SyncService.ListSyncs:output_type -> godwit.v1.ListSyncsResponse
+	5,  // 53: godwit.v1.SyncService.RunSync:output_type -> godwit.v1.Sync
+	5,  // 54: godwit.v1.SyncService.PauseSync:output_type -> godwit.v1.Sync
+	5,  // 55: godwit.v1.SyncService.ResumeSync:output_type -> godwit.v1.Sync
+	5,  // 56: godwit.v1.SyncService.CancelSync:output_type -> godwit.v1.Sync
+	5,  // 57: godwit.v1.SyncService.ApproveSync:output_type -> godwit.v1.Sync
+	22, // 58: godwit.v1.SyncService.DeleteSync:output_type -> godwit.v1.DeleteSyncResponse
+	24, // 59: godwit.v1.SyncService.ExplainSync:output_type -> godwit.v1.ExplainSyncResponse
+	5,  // 60: godwit.v1.SyncService.WatchSync:output_type -> godwit.v1.Sync
+	27, // 61: godwit.v1.SyncService.ListSyncEntries:output_type -> godwit.v1.ListSyncEntriesResponse
+	27, // 62: godwit.v1.SyncService.VerifySync:output_type -> godwit.v1.ListSyncEntriesResponse
+	50, // [50:63] is the sub-list for method output_type
+	37, // [37:50] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_godwit_v1_sync_proto_init() }
@@ -2299,7 +2448,7 @@ func file_godwit_v1_sync_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_v1_sync_proto_rawDesc), len(file_godwit_v1_sync_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

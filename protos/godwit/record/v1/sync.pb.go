@@ -894,14 +894,16 @@ func (x *SyncSpec) GetNotifications() []*Notification {
 	return nil
 }
 
-// SyncCall is the request that creates a sync or starts a run.
+// SyncCall is the request that creates a sync, starts a run or approves its deletions.
 type SyncCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A sealed SyncSpec.
-	Sealed        []byte `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	Replace       bool   `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
-	Run           bool   `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
-	DryRun        bool   `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Sealed  []byte `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Replace bool   `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
+	Run     bool   `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
+	DryRun  bool   `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// The run that is approved; 0 for the last run.
+	ApprovedRun   int64 `protobuf:"varint,5,opt,name=approved_run,json=approvedRun,proto3" json:"approved_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -962,6 +964,13 @@ func (x *SyncCall) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *SyncCall) GetApprovedRun() int64 {
+	if x != nil {
+		return x.ApprovedRun
+	}
+	return 0
 }
 
 var File_godwit_record_v1_sync_proto protoreflect.FileDescriptor
@@ -1063,12 +1072,13 @@ const file_godwit_record_v1_sync_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_max_delete_filesB\x15\n" +
-	"\x13_max_delete_percent\"g\n" +
+	"\x13_max_delete_percent\"\x8a\x01\n" +
 	"\bSyncCall\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x18\n" +
 	"\areplace\x18\x02 \x01(\bR\areplace\x12\x10\n" +
 	"\x03run\x18\x03 \x01(\bR\x03run\x12\x17\n" +
-	"\adry_run\x18\x04 \x01(\bR\x06dryRunB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12!\n" +
+	"\fapproved_run\x18\x05 \x01(\x03R\vapprovedRunB)Z'godwit/protos/godwit/record/v1;recordv1b\x06proto3"
 
 var (
 	file_godwit_record_v1_sync_proto_rawDescOnce sync.Once
