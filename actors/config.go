@@ -20,6 +20,7 @@ import (
 	"godwit/storage"
 	"godwit/storage/backend"
 	"godwit/storage/pages"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -55,6 +56,8 @@ type Config struct {
 	Sealer  record.Sealer
 	// Access has the rules for what transfers and tasks may name; nil allows everything.
 	Access Access
+	// Namespaces has the settings of namespaces; nil if there is only the default namespace.
+	Namespaces namespace.Directory
 	// Callers replace Backends with those of single commands; nil on a service.
 	Callers places.Callers
 	// guard is set by Start.
@@ -162,6 +165,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Access == nil {
 		c.Access = allowAll{}
+	}
+	if c.Namespaces == nil {
+		c.Namespaces = namespace.Fixed{}
 	}
 	if c.Resolver != nil {
 		c.Resolver = checkedResolver{c.Resolver, c.Access}

@@ -23,7 +23,7 @@ import (
 // admissionConfig returns the configuration of admission.
 func (s *System) admissionConfig() admission.Config {
 	return admission.Config{
-		Node: s.cfg.Node, Slots: s.cfg.Slots, HostConnections: s.cfg.HostConnections, Balancing: s.balancing(),
+		Node: s.cfg.Node, Slots: s.cfg.Slots, HostConnections: s.cfg.HostConnections, Namespaces: s.cfg.Namespaces, Balancing: s.balancing(),
 		Ask: func(ctx context.Context, to Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error) {
 			res := &clusterpb.HostLimitResult{}
 			return res, s.call(ctx, to, kindLink, call, res)

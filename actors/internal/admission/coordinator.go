@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"maps"
 	"time"
 
@@ -8,21 +9,27 @@ import (
 )
 
 // coordinator leases connections to the hosts for which this node is responsible, so that all
-// nodes together keep the limit of each host. It has no clock: callers pass the time.
+// nodes together keep the limit of each host, and slots in the same way for the quotas of
+// namespaces. It has no clock: callers pass the time.
 type coordinator struct {
 	hostConnections int
 	topology        placement.Topology
 	limits          map[string]*hostLimit
 }
 
-// demand is a node's need for connections to one host.
+// demand is a node's need for connections to one host, or for a part of a quota.
 type demand struct {
+	// host is a quotaKey if quota is set.
 	host string
 	// jobs is the number of running and waiting jobs; connections is how many they have, or may
 	// open before the answer arrives.
 	jobs, connections int
 	// busy is until when the host asked this node to send no requests.
 	busy time.Time
+	// quota is how many jobs of a namespace may run on all nodes together.
+	quota int
+	// claims divides the need by namespace. It is nil if all jobs belong to the default namespace.
+	claims []claim
 }
 
 // lease is how many connections a node may open to a host.
@@ -30,6 +37,8 @@ type lease struct {
 	host        string
 	connections int
 	busy        time.Time
+	// surplus are the namespaces that have more than their share, while another has less.
+	surplus []string
 }
 
 // setTopology releases the leases of nodes that have certainly ended.
@@ -65,11 +74,11 @@ func (c *coordinator) lease(node string, demands []demand, now time.Time) []leas
 			limit.remove(node)
 			continue
 		}
-		connections := limit.lease(node, d.jobs, d.connections, c.hostConnections, c.staticShare(), now)
+		granted := limit.lease(node, d, cmp.Or(d.quota, c.hostConnections), c.nodes(), now)
 		if m := c.topology.Member(node); m != nil {
 			limit.nodes[node].incarnation = m.Incarnation
 		}
-		out = append(out, lease{d.host, connections, limit.busy})
+		out = append(out, granted)
 	}
 	return out
 }
@@ -83,12 +92,18 @@ func (c *coordinator) coordinatorOf(host string) *placement.Member {
 }
 
 // staticShare returns how many connections each node may open to a host without a lease.
-func (c *coordinator) staticShare() int {
+func (c *coordinator) staticShare() int { return staticShare(c.hostConnections, c.nodes()) }
+
+// staticShare returns the part of a limit that each node may use without a lease.
+func staticShare(limit, nodes int) int { return max(1, limit/nodes) }
+
+// nodes returns the number of nodes that take work, at least 1.
+func (c *coordinator) nodes() int {
 	n := 0
 	for i := range c.topology.Members {
 		if c.topology.Members[i].Serves() {
 			n++
 		}
 	}
-	return max(1, c.hostConnections/max(1, n))
+	return max(1, n)
 }

@@ -2,7 +2,8 @@
 // node.
 //
 // It manages the node's slots, the queue of waiting jobs, and the connections to each host, which one
-// node, the host's coordinator, leases to the others. It reports the node's load, and gives shards to
+// node, the host's coordinator, leases to the others. Namespaces share both by weight, within their
+// quotas. It reports the node's load, and gives shards to
 // nodes with more room. It does not start or stop jobs: it sends a message to the actor that requested
 // a slot.
 //

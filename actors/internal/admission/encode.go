@@ -12,9 +12,15 @@ const maxDemands = 10_000
 func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 	out := &clusterpb.HostLimitCall{}
 	for _, d := range demands {
-		out.Demands = append(out.Demands, &clusterpb.HostDemand{
-			Host: d.host, Transfers: int32(d.jobs), Running: int32(d.connections), BusyUntil: timestamppb.New(d.busy),
-		})
+		wire := &clusterpb.HostDemand{
+			Host: d.host, Transfers: int32(d.jobs), Running: int32(d.connections), BusyUntil: timestamppb.New(d.busy), Quota: int64(d.quota),
+		}
+		for _, c := range d.claims {
+			wire.Claims = append(wire.Claims, &clusterpb.HostDemand_Claim{
+				Namespace: c.name, Weight: int64(c.weight), Demand: int64(c.demand), InUse: int64(c.inUse),
+			})
+		}
+		out.Demands = append(out.Demands, wire)
 	}
 	return out
 }
@@ -22,7 +28,15 @@ func encodeDemands(demands []demand) *clusterpb.HostLimitCall {
 func decodeDemands(c *clusterpb.HostLimitCall) []demand {
 	var out []demand
 	for _, d := range c.GetDemands()[:min(len(c.GetDemands()), maxDemands)] {
-		out = append(out, demand{d.GetHost(), int(d.GetTransfers()), int(d.GetRunning()), d.GetBusyUntil().AsTime()})
+		next := demand{
+			host: d.GetHost(), jobs: int(d.GetTransfers()), connections: int(d.GetRunning()), busy: d.GetBusyUntil().AsTime(), quota: int(d.GetQuota()),
+		}
+		for _, c := range d.GetClaims() {
+			next.claims = append(next.claims, claim{
+				name: c.GetNamespace(), weight: max(1, int(c.GetWeight())), demand: max(1, int(c.GetDemand())), inUse: int(c.GetInUse()),
+			})
+		}
+		out = append(out, next)
 	}
 	return out
 }
@@ -31,7 +45,7 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 	out := &clusterpb.HostLimitResult{}
 	for _, l := range leases {
 		out.Leases = append(out.Leases, &clusterpb.HostLease{
-			Host: l.host, Connections: int32(l.connections), BusyUntil: timestamppb.New(l.busy),
+			Host: l.host, Connections: int32(l.connections), BusyUntil: timestamppb.New(l.busy), Surplus: l.surplus,
 		})
 	}
 	return out
@@ -40,7 +54,7 @@ func encodeLeases(leases []lease) *clusterpb.HostLimitResult {
 func decodeLeases(r *clusterpb.HostLimitResult) []lease {
 	var out []lease
 	for _, l := range r.GetLeases() {
-		out = append(out, lease{l.GetHost(), int(l.GetConnections()), l.GetBusyUntil().AsTime()})
+		out = append(out, lease{l.GetHost(), int(l.GetConnections()), l.GetBusyUntil().AsTime(), l.GetSurplus()})
 	}
 	return out
 }

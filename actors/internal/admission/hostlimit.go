@@ -2,7 +2,10 @@ package admission
 
 import (
 	"maps"
+	"slices"
 	"time"
+
+	"godwit/transfer/namespace"
 )
 
 // leaseTTL is how long a lease of connections to a host is valid, renewInterval how often it is
@@ -28,6 +31,7 @@ type hostLimit struct {
 // nodeUse is a node's part of the connections to a host.
 type nodeUse struct {
 	jobs, connections int
+	claims            []claim
 	expires           time.Time
 	incarnation       string
 }
@@ -36,30 +40,104 @@ func newHostLimit(now time.Time) *hostLimit {
 	return &hostLimit{since: now, nodes: map[string]*nodeUse{}}
 }
 
-// lease returns how many connections a node may open, in proportion to its jobs and without those
-// that other nodes still have. running is the number of connections that it has open; static is
-// the share that every node may use without a lease.
-func (l *hostLimit) lease(node string, jobs, running, limit, static int, now time.Time) int {
+// lease returns how many connections a node may open: its share of limit, without those that other
+// nodes still have. nodes is the size of the cluster.
+func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time) lease {
 	l.expire(now)
 	use := l.nodes[node]
 	if use == nil {
 		use = &nodeUse{}
 		l.nodes[node] = use
 	}
-	use.jobs, use.expires = jobs, now.Add(leaseTTL)
+	use.jobs, use.claims, use.expires = d.jobs, d.claims, now.Add(leaseTTL)
+	if d.claims == nil {
+		use.claims = []claim{{name: namespace.Default, weight: 1, demand: d.jobs, inUse: min(d.jobs, d.connections)}}
+	}
 	free := limit
 	for name, other := range l.nodes {
 		if name != node {
 			free -= other.connections
 		}
 	}
-	share := min(l.fairShare(node, limit), max(free, 0))
+	out := lease{host: d.host, busy: l.busy}
+	switch claims := l.claims(); {
+	case d.quota > 0:
+		out.connections = l.quotaShare(node, limit, nodes, now)
+	case len(claims) > 1:
+		out.connections, out.surplus = l.weightedShare(node, limit, claims)
+	default:
+		out.connections = l.fairShare(node, limit)
+	}
+	out.connections = min(out.connections, max(free, 0))
 	if now.Sub(l.since) < leaseTTL {
-		share = min(share, static)
+		out.connections = min(out.connections, staticShare(limit, nodes))
 	}
 	// Open connections are not closed, so no other node may use them.
-	use.connections = max(share, running)
-	return share
+	use.connections = max(out.connections, d.connections)
+	return out
+}
+
+// claims returns the sum of the claims of all nodes for each namespace.
+func (l *hostLimit) claims() (sums []claim) {
+	for _, use := range l.nodes {
+		for _, c := range use.claims {
+			if i := indexOf(sums, c.name); i < 0 {
+				sums = append(sums, c)
+			} else {
+				sums[i].demand, sums[i].inUse = sums[i].demand+c.demand, sums[i].inUse+c.inUse
+			}
+		}
+	}
+	return sums
+}
+
+// weightedShare divides limit among the namespaces, and the part of each namespace among the nodes in
+// proportion to their demands. It returns the node's share, and the value for lease.surplus.
+func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (connections int, surplus []string) {
+	claimed, share := float64(limit)-divide(limit, claims), 0.0
+	for _, own := range l.nodes[node].claims {
+		all := claims[indexOf(claims, own.name)]
+		share += all.share * float64(own.demand) / float64(all.demand)
+	}
+	if slices.ContainsFunc(claims, claim.below) {
+		for _, c := range claims {
+			if c.excess() > 0 {
+				surplus = append(surplus, c.name)
+			}
+		}
+	}
+	return max(1, whole(share*float64(limit)/claimed)), surplus
+}
+
+// quotaTurn is how long the same nodes get what is left over when a quota is divided.
+const quotaTurn = 10 * time.Second
+
+// quotaShare divides a quota without a remainder. Each node gets one slot, and the rest in proportion
+// to its other jobs. If the slots are too few for that, the nodes take turns.
+func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
+	total := 0
+	for _, use := range l.nodes {
+		total += use.jobs
+	}
+	if total <= quota {
+		return l.nodes[node].jobs + (quota-total)/nodes // so that new jobs start without a request
+	}
+	names := slices.Sorted(maps.Keys(l.nodes))
+	shares, left := map[string]int{}, quota
+	if rest := quota - len(names); rest >= 0 {
+		for _, name := range names {
+			shares[name] = 1 + rest*(l.nodes[name].jobs-1)/(total-len(names))
+			left -= shares[name]
+		}
+	}
+	first := int(now.Unix() / int64(quotaTurn.Seconds()) % int64(len(names)))
+	for _, name := range slices.Concat(names[first:], names[:first]) {
+		if left > 0 && shares[name] < l.nodes[name].jobs {
+			shares[name]++
+			left--
+		}
+	}
+	return shares[node]
 }
 
 // fairShare divides limit in proportion to the numbers of jobs. A node with jobs gets at least one

@@ -1,225 +1,102 @@
 package admission
 
-import (
-	"container/heap"
+import "cmp"
 
-	"godwit/transfer/request"
-)
-
-// The levels at which slots are shared, from the top. Another level, such as a namespace, needs a
-// constant here and a key in Request.path; weights belong in branch.before.
-const (
-	groupLevel = iota
-	hostLevel
-	levels
-)
-
-// path is the position of a job in a queue.
-type path [levels]string
-
-func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Host} }
-
-func (r *Request) high() bool { return r.Priority == request.PriorityHigh }
-
-// account identifies the jobs whose paths are the same down to a level.
-type account struct {
-	level int
-	path  path
-}
-
-func (p path) account(level int) account {
-	clear(p[level+1:])
-	return account{level, p}
-}
-
-// usage counts the slots in use. All queues of a scheduler share it.
-type usage struct {
-	slots map[account]int
-	// grants counts the slots that were ever granted, and serves as a clock.
-	grants uint64
-}
-
-// add changes the slots in use on a path.
-func (u *usage) add(p path, n int) {
-	for level := range levels {
-		addCount(u.slots, p.account(level), n)
-	}
-	if n > 0 {
-		u.grants++
-	}
-}
-
-// addCount changes a counter in a map that has no zeros.
-func addCount[K comparable](counts map[K]int, key K, n int) {
-	if counts[key] += n; counts[key] == 0 {
-		delete(counts, key)
-	}
-}
-
-// queue has waiting jobs in the order in which they get slots: at each level the branch with the
-// fewest slots in use comes first. Jobs of high priority have a tree of their own. Every operation
-// takes logarithmic time.
+// queue has waiting jobs by namespace. Choosing a namespace takes time in proportion to the number of
+// namespaces that wait.
 type queue struct {
-	usage       *usage
-	high, other branch
-	size        int
+	of   map[*tenant]*groupQueue
+	size int
 }
 
-// branch has the waiting jobs of an account.
-type branch struct {
-	// inUse is a copy from usage. served makes branches take turns: a new branch comes last, but
-	// before the branch that got the latest slot. It is 0 below the level of groups, where age
-	// decides.
-	inUse  int
-	served uint64
-	// first is the job that is next in this branch.
-	first *waiter
-	// A branch has children, or jobs at the lowest level. index is its position in the order of
-	// its parent.
-	children map[string]*branch
-	order    branches
-	jobs     waiters
-	index    int
-}
-
-func (b *branch) before(o *branch) bool {
-	switch {
-	case b.inUse != o.inUse:
-		return b.inUse < o.inUse
-	case b.served != o.served:
-		return b.served < o.served
-	}
-	return b.first.before(o.first)
-}
+func newQueue() *queue { return &queue{of: map[*tenant]*groupQueue{}} }
 
 // Len returns the number of jobs.
 func (q *queue) Len() int { return q.size }
 
-func (q *queue) tree(e *waiter) *branch {
-	if e.request.high() {
-		return &q.high
-	}
-	return &q.other
-}
-
 func (q *queue) push(e *waiter) {
+	if q.of[e.tenant] == nil {
+		q.of[e.tenant] = &groupQueue{usage: &e.tenant.usage}
+	}
+	q.of[e.tenant].push(e)
 	q.size++
 	e.queue = q
-	q.edit(q.tree(e), e.request.path(), 0, func(leaf *branch) { heap.Push(&leaf.jobs, e) })
 }
 
 func (q *queue) remove(e *waiter) {
+	jobs := q.of[e.tenant]
+	if jobs.remove(e); jobs.Len() == 0 {
+		delete(q.of, e.tenant)
+	}
 	q.size--
 	e.queue = nil
-	q.edit(q.tree(e), e.request.path(), 0, func(leaf *branch) { heap.Remove(&leaf.jobs, e.index) })
 }
 
-// edit changes the jobs at the end of a path, and restores the order on the way back.
-func (q *queue) edit(b *branch, p path, level int, change func(leaf *branch)) {
-	if level == levels {
-		change(b)
-		b.setFirst()
-		return
-	}
-	child, known := b.children[p[level]]
-	if !known {
-		child = &branch{inUse: q.usage.slots[p.account(level)], jobs: waiters{before: (*waiter).before}}
-		if level <= groupLevel {
-			child.served = 2 * q.usage.grants
-		}
-	}
-	q.edit(child, p, level+1, change)
-	switch {
-	case !known:
-		if b.children == nil {
-			b.children = map[string]*branch{}
-		}
-		b.children[p[level]] = child
-		heap.Push(&b.order, child)
-	case child.first == nil:
-		delete(b.children, p[level])
-		heap.Remove(&b.order, child.index)
-	default:
-		heap.Fix(&b.order, child.index)
-	}
-	b.setFirst()
-}
-
-// reorder must be called when the usage of a path has changed; granted: it has got a slot.
-func (q *queue) reorder(p path, granted bool) {
-	q.reorderBranch(&q.high, p, 0, granted)
-	q.reorderBranch(&q.other, p, 0, granted)
-}
-
-func (q *queue) reorderBranch(b *branch, p path, level int, granted bool) {
-	if level == levels || b.children[p[level]] == nil {
-		return
-	}
-	child := b.children[p[level]]
-	child.inUse = q.usage.slots[p.account(level)]
-	if granted && level <= groupLevel {
-		child.served = 2*q.usage.grants + 1
-	}
-	q.reorderBranch(child, p, level+1, granted)
-	heap.Fix(&b.order, child.index)
-	b.setFirst()
-}
-
-func (b *branch) setFirst() {
-	switch {
-	case len(b.order) > 0:
-		b.first = b.order[0].first
-	case b.jobs.Len() > 0:
-		b.first = b.jobs.all[0]
-	default:
-		b.first = nil
-	}
-}
-
-// groupsExamined is how many of the first groups pop examines for one that has no slot.
-const groupsExamined = 32
-
-// pop removes the next job from a queue that is not empty. Jobs of high priority come first, but if
-// they are dominant, a group without any slot gets one for a job of default priority.
-func (q *queue) pop(dominant bool) *waiter {
-	e := q.high.first
-	switch {
-	case e == nil:
-		e = q.other.first
-	case dominant:
-		for _, b := range q.other.order[:min(len(q.other.order), groupsExamined)] {
-			if b.inUse == 0 && b.first.request.Priority != request.PriorityLow {
-				e = b.first
-				break
-			}
-		}
-	}
+// pop removes the next job of a namespace that has one; see [groupQueue.next].
+func (q *queue) pop(t *tenant, dominant bool) *waiter {
+	e := q.of[t].next(dominant)
 	q.remove(e)
 	return e
 }
 
-// branches is a container/heap.
-type branches []*branch
-
-func (h *branches) Len() int           { return len(*h) }
-func (h *branches) Less(i, j int) bool { return (*h)[i].before((*h)[j]) }
-
-func (h *branches) Swap(i, j int) {
-	all := *h
-	all[i], all[j] = all[j], all[i]
-	all[i].index, all[j].index = i, j
+// reorder must be called when a job has received its slot (granted) or has freed it.
+func (q *queue) reorder(g *grant, granted bool) {
+	if jobs := q.of[g.tenant]; jobs != nil {
+		jobs.reorder(g.path(), granted)
+	}
 }
 
-func (h *branches) Push(x any) {
-	b := x.(*branch)
-	b.index = len(*h)
-	*h = append(*h, b)
+// The precedence of namespaces, by what they have in use compared with their share.
+const (
+	// lacksWhole: the namespace stays within its share with one more, or it has nothing and is new or
+	// overdue.
+	lacksWhole = iota
+	// lacksFraction: the namespace exceeds its share with one more, but is below it now.
+	lacksFraction
+	lacksNothing
+)
+
+// contender is a namespace that could use a free slot or connection.
+type contender struct {
+	*tenant
+	inUse, lacks int
+	// load orders contenders that lack the same.
+	load float64
 }
 
-func (h *branches) Pop() any {
-	all, last := *h, len(*h)-1
-	b := all[last]
-	all[last] = nil
-	*h = all[:last]
-	return b
+// choose returns the namespace that gets a free slot or connection, nil if none can use it. state
+// returns how many a namespace has in use, and whether it can use another.
+//
+// The namespace with the least in use for its weight comes first. Shares are rarely whole numbers, so
+// the odd slot goes to the namespace that has recently had the least: with weights of 2 and 1, five
+// slots are divided 3:2 at some times and 4:1 at others.
+func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
+	contenders, total, weights := make([]contender, 0, 8), 1, 0
+	for t := range q.of {
+		if inUse, eligible := state(t); eligible {
+			contenders, total, weights = append(contenders, contender{tenant: t, inUse: inUse}), total+inUse, weights+t.weight
+		}
+	}
+	var best contender
+	for _, c := range contenders {
+		share := float64(total) * float64(c.weight) / float64(weights)
+		c.lacks, c.load = lacksNothing, float64(c.inUse)/float64(c.weight)
+		switch {
+		case c.inUse < whole(share), c.inUse == 0 && (!c.served || c.overdue):
+			c.lacks = lacksWhole
+		case float64(c.inUse) < share:
+			c.lacks, c.load = lacksFraction, c.recent/float64(c.weight)
+		}
+		if best.tenant == nil || q.before(c, best) {
+			best = c
+		}
+	}
+	return best.tenant
+}
+
+func (q *queue) before(a, b contender) bool {
+	if order := cmp.Or(cmp.Compare(a.lacks, b.lacks), cmp.Compare(a.load, b.load), cmp.Compare(a.recent, b.recent)); order != 0 {
+		return order < 0
+	}
+	return q.of[a.tenant].next(false).before(q.of[b.tenant].next(false))
 }

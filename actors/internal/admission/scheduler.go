@@ -7,12 +7,20 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/record"
+	"godwit/transfer/namespace"
 )
 
 // scheduler decides which waiting jobs run. It has no clock and sends nothing: the slots actor
 // does.
 type scheduler struct {
 	slots, hostConnections int
+	// nodes is the number of nodes that take work.
+	nodes int
+	// namespaces has the settings of all namespaces, tenants the state of those with jobs here.
+	namespaces namespace.Directory
+	tenants    map[string]*tenant
+	// refreshed is the time of the last call of refreshTenants.
+	refreshed time.Time
 	// leases are the connections to hosts that coordinators granted to this node; for other hosts
 	// the limit is hostConnections.
 	leases map[string]hostLease
@@ -23,6 +31,8 @@ type scheduler struct {
 	toAsk     []string
 	// unneeded are hosts for which this node may have a lease that no job needs.
 	unneeded []string
+	// quotaDemands are the demands for quotas to send now.
+	quotaDemands []demand
 	// waiting has the jobs that wait for a slot, blocked those that wait for their host, delayed
 	// those whose time has not come, and held those whose shard is moving.
 	waiting *queue
@@ -31,12 +41,11 @@ type scheduler struct {
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
-	usage   *usage
 	// perHost is the number of running jobs by host, queued that of jobs that wait for a slot or a
 	// connection, and connections that of connections that running jobs may have open.
 	perHost, queued, connections map[string]int
-	// queuedIn is queued by shard; queuedHighIn counts only jobs of high priority.
-	queuedIn, queuedHighIn map[int]int
+	// queuedIn is queued by shard.
+	queuedIn map[int]int
 	// busy is until when hosts asked for no requests.
 	busy map[string]time.Time
 	// pending counts the running jobs without a response by host; the slots of silent of them are
@@ -44,9 +53,7 @@ type scheduler struct {
 	pending   map[string]int
 	silent    int
 	overdrawn map[string]bool
-	// runningHigh counts the running jobs of high priority.
-	runningHigh int
-	freed       freedSlots
+	freed     freedSlots
 	// meanSize is the average size of the last jobs in bytes, sized their number.
 	meanSize, sized int64
 }
@@ -58,6 +65,7 @@ type freedSlots struct{ high, other int }
 // the heap is part of, or nil.
 type waiter struct {
 	request Request
+	tenant  *tenant
 	shard   int
 	// since is when it began to wait for a slot.
 	since time.Time
@@ -70,17 +78,20 @@ type waiter struct {
 type hostLease struct {
 	connections int
 	expires     time.Time
+	// surplus are the namespaces that have more than their share in the whole cluster, while another
+	// has less. exceededSince is since when this node has then run more jobs than the lease allows.
+	surplus       []string
+	exceededSince time.Time
 }
 
 func newScheduler(slots, hostConnections int) *scheduler {
-	used := &usage{slots: map[account]int{}}
 	return &scheduler{
-		slots: slots, hostConnections: hostConnections, usage: used,
+		slots: slots, hostConnections: hostConnections, nodes: 1, namespaces: namespace.Fixed{}, tenants: map[string]*tenant{},
 		byID: map[string]*waiter{}, running: map[string]*grant{}, busy: map[string]time.Time{},
 		perHost: map[string]int{}, queued: map[string]int{}, connections: map[string]int{},
-		queuedIn: map[int]int{}, queuedHighIn: map[int]int{}, pending: map[string]int{}, overdrawn: map[string]bool{},
+		queuedIn: map[int]int{}, pending: map[string]int{}, overdrawn: map[string]bool{},
 		leases: map[string]hostLease{}, asked: map[string]time.Time{},
-		waiting: &queue{usage: used}, blocked: map[string]*queue{}, delayed: &waiters{before: byTime}, held: map[int]*waiters{},
+		waiting: newQueue(), blocked: map[string]*queue{}, delayed: &waiters{before: byTime}, held: map[int]*waiters{},
 	}
 }
 
@@ -91,7 +102,7 @@ func (s *scheduler) add(w Request) {
 		return
 	}
 	s.remove(w.ID)
-	e := &waiter{request: w, shard: record.ShardOf(w.ID)}
+	e := &waiter{request: w, tenant: s.join(w.ID), shard: record.ShardOf(w.ID)}
 	s.byID[w.ID] = e
 	s.postpone(e)
 }
@@ -112,6 +123,7 @@ func (s *scheduler) remove(id string) bool {
 		// Another job may use the connection that this one was unblocked for.
 		s.unblock(e.request.Host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
+		s.leave(e.tenant)
 	}
 	w, ok := s.running[id]
 	if !ok {
@@ -121,6 +133,7 @@ func (s *scheduler) remove(id string) bool {
 	s.endPending(w)
 	s.countSlot(w, -1)
 	s.leaveHost(w)
+	s.leave(w.tenant)
 	if w.high() {
 		s.freed.high++
 	} else {
@@ -131,13 +144,15 @@ func (s *scheduler) remove(id string) bool {
 
 // countSlot counts a slot that a job takes (1) or frees (-1).
 func (s *scheduler) countSlot(g *grant, n int) {
+	t := g.tenant
+	t.running += n
 	if g.high() {
-		s.runningHigh += n
+		t.runningHigh += n
 	}
-	s.usage.add(g.path(), n)
-	s.waiting.reorder(g.path(), n > 0)
+	t.usage.add(g.path(), n)
+	s.waiting.reorder(g, n > 0)
 	for _, q := range s.blocked {
-		q.reorder(g.path(), n > 0)
+		q.reorder(g, n > 0)
 	}
 }
 
@@ -164,16 +179,14 @@ func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 func (s *scheduler) countQueued(e *waiter, n int) {
 	addCount(s.queued, e.request.Host, n)
 	addCount(s.queuedIn, e.shard, n)
-	if e.request.high() {
-		addCount(s.queuedHighIn, e.shard, n)
-	}
+	e.tenant.countQueued(e, n)
 }
 
 // block makes a job wait for its host.
 func (s *scheduler) block(e *waiter) {
 	q := s.blocked[e.request.Host]
 	if q == nil {
-		q = &queue{usage: s.usage}
+		q = newQueue()
 		s.blocked[e.request.Host] = q
 	}
 	q.push(e)
@@ -187,14 +200,21 @@ func (s *scheduler) unblock(host string, now time.Time) {
 	if q == nil || s.connections[host] >= s.limit(host, now) {
 		return
 	}
-	s.waiting.push(q.pop(s.highDominates()))
+	t := q.choose(func(t *tenant) (int, bool) { return t.hosts[host].open, !t.capped() && s.hasConnection(t, host, now) })
+	if t == nil {
+		return
+	}
+	s.waiting.push(q.pop(t, s.highDominates(t)))
 	if q.Len() == 0 {
 		delete(s.blocked, host)
 	}
 }
 
-// highDominates reports whether jobs of high priority have at least half of the slots.
-func (s *scheduler) highDominates() bool { return 2*s.runningHigh >= s.slots }
+// highDominates reports whether a namespace's jobs of high priority have at least half of the slots
+// that other namespaces and its quota leave to it.
+func (s *scheduler) highDominates(t *tenant) bool {
+	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
+}
 
 // unblockAll calls unblock for every host, since leases may have expired.
 func (s *scheduler) unblockAll(now time.Time) {
@@ -232,10 +252,15 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.unblock(host, now)
 		}
 	}
+	s.refreshTenants(now)
 	var out []Request
 	asked := s.unanswered(now)
-	for s.waiting.Len() > 0 && s.hasSlot() && asked+len(s.toAsk) < s.slots {
-		e := s.waiting.pop(s.highDominates())
+	for s.hasSlot() && asked+len(s.toAsk) < s.slots {
+		t := s.waiting.choose(func(t *tenant) (int, bool) { return t.running, !t.capped() })
+		if t == nil {
+			break
+		}
+		e := s.waiting.pop(t, s.highDominates(t))
 		switch host := e.request.Host; {
 		case s.held[e.shard] != nil:
 			heap.Push(s.held[e.shard], e)
@@ -248,12 +273,13 @@ func (s *scheduler) admit(now time.Time) []Request {
 			s.overdrawn[host] = true
 			s.block(e)
 			continue
-		case s.mustAsk(host, now) || s.connections[host] >= s.limit(host, now):
+		case s.mustAsk(host, now) || !s.hasConnection(t, host, now):
 			s.block(e)
 			continue
 		default:
 			s.start(e, now)
 			out = append(out, e.request)
+			s.noteCapped(t, now)
 		}
 		s.unblock(e.request.Host, now)
 	}
@@ -265,12 +291,13 @@ func (s *scheduler) start(e *waiter, now time.Time) {
 	delete(s.byID, e.request.ID)
 	delete(s.busy, e.request.Host)
 	s.countQueued(e, -1)
-	g := &grant{Request: e.request, shard: e.shard, since: now, announced: &ConnectionsChanged{}}
+	g := &grant{Request: e.request, tenant: e.tenant, shard: e.shard, since: now, announced: &ConnectionsChanged{}, wanted: 1}
 	s.running[g.ID] = g
-	s.perHost[g.Host]++
+	s.countHost(g, 1)
 	s.pending[g.Host]++
 	s.setOpen(g, 1)
 	s.countSlot(g, 1)
+	s.serve(g.tenant)
 }
 
 // next returns the time of the next delayed job, zero if there is none.
@@ -293,13 +320,16 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:
 		return "it is moving to another node"
+	case e.tenant.capped():
+		return e.tenant.whyCapped()
 	case !s.hasSlot() || !s.mayUseSlot(e.request.Host):
-		return "all slots of this node are in use"
-	case s.connections[e.request.Host] >= s.limit(e.request.Host, now):
+		return "all slots of this node are in use" + e.tenant.whyBehind(e.tenant.running, len(s.running))
+	case !s.hasConnection(e.tenant, e.request.Host, now):
+		others := e.tenant.whyBehind(e.tenant.hosts[e.request.Host].open, s.connections[e.request.Host])
 		if s.limit(e.request.Host, now) < s.hostConnections {
-			return "all connections to " + e.request.Host + " are in use, by other nodes too"
+			return "all connections to " + e.request.Host + " are in use, by other nodes too" + others
 		}
-		return "all connections to " + e.request.Host + " are in use"
+		return "all connections to " + e.request.Host + " are in use" + others
 	}
 	return "it is about to run"
 }

@@ -1,6 +1,11 @@
 package admission
 
-import "time"
+import (
+	"cmp"
+	"time"
+
+	"godwit/transfer/namespace"
+)
 
 // Demands for connections to hosts, and the leases that coordinators grant.
 
@@ -40,12 +45,20 @@ func (s *scheduler) refused(l lease) bool {
 
 // leased applies a lease from a coordinator.
 func (s *scheduler) leased(l lease, now time.Time) {
+	if name, ok := quotaOf(l.host); ok {
+		s.leasedQuota(name, l.connections, now)
+		return
+	}
 	delete(s.asked, l.host)
 	if l.connections == 0 && s.perHost[l.host] == 0 && s.queued[l.host] == 0 {
 		s.setBusy(l.host, l.busy)
 		return // nothing to give back
 	}
-	s.leases[l.host] = hostLease{l.connections, now.Add(leaseTTL)}
+	next := hostLease{connections: l.connections, expires: now.Add(leaseTTL), surplus: l.surplus}
+	if len(l.surplus) > 0 && s.perHost[l.host] > l.connections {
+		next.exceededSince = cmp.Or(s.leases[l.host].exceededSince, now)
+	}
+	s.leases[l.host] = next
 	s.unblock(l.host, now)
 	s.setBusy(l.host, l.busy)
 	s.unneeded = append(s.unneeded, l.host)
@@ -54,7 +67,7 @@ func (s *scheduler) leased(l lease, now time.Time) {
 // demands returns the demands for hosts that this node has or needs connections to, and for busy
 // hosts, so that coordinators tell other nodes.
 func (s *scheduler) demands(now time.Time) []demand {
-	var out []demand
+	out := s.quotaRenewals(now)
 	for host := range s.perHost {
 		out = append(out, s.demand(host, now))
 	}
@@ -108,18 +121,22 @@ func (s *scheduler) demand(host string, now time.Time) demand {
 	if until := s.busy[host]; until.After(now) {
 		d.busy = until
 	}
+	d.claims = s.hostClaims(host, func(t *tenant) int { return t.hosts[host].queued })
+	if len(d.claims) == 1 && d.claims[0].name == namespace.Default && d.claims[0].weight == 1 {
+		d.claims = nil
+	}
 	return d
 }
 
 // takeUrgent returns the demands that jobs, here or on other nodes, wait for.
 func (s *scheduler) takeUrgent(now time.Time) []demand {
-	var out []demand
+	out := s.quotaDemands
 	for _, host := range s.toAsk {
 		out = append(out, s.demand(host, now))
 	}
 	for _, host := range s.unneeded {
 		s.returnLease(&out, host, now)
 	}
-	s.toAsk, s.unneeded = nil, nil
+	s.toAsk, s.unneeded, s.quotaDemands = nil, nil, nil
 	return out
 }

@@ -23,10 +23,15 @@ const (
 func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: len(s.running)}
 	work, pinned := map[int]placement.Work{}, map[int]bool{}
-	for shard, n := range s.queuedIn {
-		w := placement.Work{Shard: shard, Waiting: n, WaitingHigh: s.queuedHighIn[shard], Remaining: int64(n) * s.meanSize}
-		work[shard] = w
-		l.Waiting, l.WaitingHigh, l.Remaining = l.Waiting+n, l.WaitingHigh+w.WaitingHigh, l.Remaining+w.Remaining
+	for _, t := range s.tenants {
+		if t.capped() {
+			continue // its jobs would not run on another node either
+		}
+		for shard, n := range t.queuedIn {
+			w, high, bytes := work[shard], t.queuedHighIn[shard], int64(n)*s.meanSize
+			work[shard] = placement.Work{Shard: shard, Waiting: w.Waiting + n, WaitingHigh: w.WaitingHigh + high, Remaining: w.Remaining + bytes}
+			l.Waiting, l.WaitingHigh, l.Remaining = l.Waiting+n, l.WaitingHigh+high, l.Remaining+bytes
+		}
 	}
 	for _, g := range s.running {
 		remaining := s.meanSize

@@ -1,14 +1,9 @@
 package admission
 
-import (
-	"time"
+import "time"
 
-	"godwit/transfer/request"
-)
-
-// A running job can lose its slot in two ways. If its host does not respond, the job keeps waiting
-// and its slot is lent to other hosts. If it has low priority and can resume, a job of high
-// priority preempts it.
+// If the host of a running job does not respond, the job keeps waiting and its slot is lent to other
+// hosts.
 
 const (
 	// silentAfter is how long a job may wait for its first response before its slot is lent.
@@ -18,8 +13,6 @@ const (
 	maxPending = 4
 	// minLendable is how many slots may be lent on a node that has fewer.
 	minLendable = 32
-	// preemptAfter is how long a job of high priority waits for a slot to become free.
-	preemptAfter = time.Second
 )
 
 // hasSlot reports whether a slot is free or can be borrowed.
@@ -54,6 +47,7 @@ func (s *scheduler) setProgress(p *Progress) bool {
 		s.meanSize += (min(p.Size, maxSize) - s.meanSize) / s.sized
 	}
 	g.progress = *p
+	g.setWanted(max(1, p.Connections))
 	first := !g.responded
 	s.endPending(g)
 	return first
@@ -68,49 +62,4 @@ func (s *scheduler) endPending(g *grant) {
 		s.silent--
 	}
 	g.responded, g.silent = true, false
-}
-
-// preemptible reports whether the job would give its slot to one of high priority.
-func (g *grant) preemptible() bool {
-	return g.progress.Priority == request.PriorityLow && g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
-}
-
-// preempt returns the jobs that must free their slots or connections for jobs of high priority.
-// The caller leaves them time to do so before the next call.
-func (s *scheduler) preempt(now time.Time) (victims []*grant) {
-	overdue := func(q *queue) bool {
-		e := q.high.first
-		return e != nil && now.Sub(e.since) >= preemptAfter && !s.busy[e.request.Host].After(now) && s.held[e.shard] == nil
-	}
-	add := func(host string) {
-		if g := s.victim(host); g != nil {
-			g.progress.Resumable = false // until its next report
-			victims = append(victims, g)
-		}
-	}
-	if !s.hasSlot() && overdue(s.waiting) {
-		host := s.waiting.high.first.request.Host
-		if s.connections[host] < s.limit(host, now) {
-			host = ""
-		}
-		add(host)
-	}
-	for host, q := range s.blocked {
-		// Jobs with several connections close some without being stopped.
-		if overdue(q) && s.perHost[host] >= s.limit(host, now) {
-			add(host)
-		}
-	}
-	return victims
-}
-
-// victim returns the preemptible job that has started last, or nil. With a host, only the jobs of
-// that host count.
-func (s *scheduler) victim(host string) (last *grant) {
-	for _, g := range s.running {
-		if g.preemptible() && (host == "" || g.Host == host) && (last == nil || g.since.After(last.since)) {
-			last = g
-		}
-	}
-	return last
 }

@@ -8,7 +8,8 @@ import "time"
 // grant is a running job.
 type grant struct {
 	Request
-	shard int
+	tenant *tenant
+	shard  int
 	// since is when the job got its slot.
 	since time.Time
 	// responded: its host has responded, and progress is its last report. silent: its slot is lent.
@@ -18,6 +19,10 @@ type grant struct {
 	// it may still have.
 	announced *ConnectionsChanged
 	open      int
+	// wanted is how many connections the job could use.
+	wanted int
+	// preempted is when the job was last asked to release its slot.
+	preempted time.Time
 	// idle: the job has a slot, but needs no connection to its host at the moment.
 	idle bool
 }
@@ -35,9 +40,23 @@ func (s *scheduler) setIdle(id string, idle bool) {
 		return
 	}
 	g.idle, g.announced = false, &ConnectionsChanged{}
-	s.perHost[g.Host]++
+	s.countHost(g, 1)
 	s.setOpen(g, 1)
 	s.toAsk = append(s.toAsk, g.Host)
+}
+
+// countHost counts a running job that begins (1) or ceases (-1) to need its host.
+func (s *scheduler) countHost(g *grant, n int) {
+	addCount(s.perHost, g.Host, n)
+	g.tenant.countHost(g.Host, hostUse{jobs: n, wanted: n * g.wanted})
+}
+
+// setWanted sets how many connections a running job could use.
+func (g *grant) setWanted(n int) {
+	if !g.idle {
+		g.tenant.countHost(g.Host, hostUse{wanted: n - g.wanted})
+	}
+	g.wanted = n
 }
 
 // leaveHost frees the connections of a job.
@@ -46,25 +65,93 @@ func (s *scheduler) leaveHost(g *grant) {
 		return
 	}
 	s.setOpen(g, 0)
-	if s.perHost[g.Host]--; s.perHost[g.Host] == 0 {
-		delete(s.perHost, g.Host)
-	}
+	s.countHost(g, -1)
 	s.unblock(g.Host, time.Now())
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
-// share returns how many connections each job may open to a host: its limit, divided among running
-// jobs and those that only wait for a connection. If jobs wait for a slot that another host may
-// free, one connection stays unused: otherwise that slot would always go to other hosts.
-func (s *scheduler) share(host string, now time.Time) int {
-	jobs, limit := s.perHost[host], s.limit(host, now)
-	if !s.hasSlot() && s.queued[host] > 0 && jobs < len(s.running) {
+// usable returns how many connections to a host the jobs divide among themselves. If jobs wait for a
+// slot that another host may free, one connection stays unused: otherwise that slot would always go
+// to other hosts.
+func (s *scheduler) usable(host string, now time.Time) int {
+	limit := s.limit(host, now)
+	if !s.hasSlot() && s.queued[host] > 0 && s.perHost[host] < len(s.running) {
 		limit--
 	}
-	if h := s.blocked[host]; h != nil {
-		jobs += min(h.Len(), max(0, s.slots-len(s.running)+s.silent))
+	return limit
+}
+
+// freeSlots returns how many more jobs may get a slot.
+func (s *scheduler) freeSlots() int { return max(0, s.slots-len(s.running)+s.silent) }
+
+// share returns how many connections each job of a namespace may open to a host: the namespace's part,
+// divided among its running jobs and those that only wait for a connection.
+func (s *scheduler) share(t *tenant, host string, now time.Time) int {
+	jobs, part := t.hosts[host].jobs, s.usable(host, now)
+	if q := s.blocked[host]; q != nil {
+		jobs += min(q.of[t].Len(), s.freeSlots(), t.room())
 	}
-	return max(1, limit/max(1, jobs))
+	if s.contested(t, host) {
+		part = s.partOf(t, host, part)
+	}
+	return max(1, part/max(1, jobs))
+}
+
+// contested reports whether a host has jobs of other namespaces than t.
+func (s *scheduler) contested(t *tenant, host string) bool {
+	use := t.hosts[host]
+	return use.jobs+use.queued < s.perHost[host]+s.queued[host]
+}
+
+// partOf returns a namespace's part of the connections to a host. Connections that nobody has claimed
+// are divided by weight too, because jobs find out by trying whether more of them help.
+func (s *scheduler) partOf(t *tenant, host string, connections int) int {
+	claims := s.hostClaims(host, func(t *tenant) int { return min(t.hosts[host].queued, s.freeSlots()) })
+	spare, weights := divide(connections, claims), 0
+	for _, c := range claims {
+		weights += c.weight
+	}
+	for _, c := range claims {
+		if c.name == t.name {
+			return whole(c.share + spare*float64(c.weight)/float64(weights))
+		}
+	}
+	return 0
+}
+
+// hostClaims returns the claims to the connections to a host. waiting returns how many waiting jobs
+// of a namespace count.
+func (s *scheduler) hostClaims(host string, waiting func(*tenant) int) (claims []claim) {
+	for _, t := range s.tenants {
+		if use, ok := t.hosts[host]; ok {
+			if demand := use.wanted + min(waiting(t), t.room()); demand > 0 {
+				claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: use.open})
+			}
+		}
+	}
+	return claims
+}
+
+// owed returns how many more connections to a host the running jobs of a namespace want and are
+// entitled to.
+func (s *scheduler) owed(t *tenant, host string, now time.Time) int {
+	use := t.hosts[host]
+	if use.wanted <= use.open {
+		return 0
+	}
+	return max(0, min(use.wanted, use.jobs*s.share(t, host, now))-use.open)
+}
+
+// hasConnection reports whether a connection to a host is free, and not owed to another namespace
+// than t.
+func (s *scheduler) hasConnection(t *tenant, host string, now time.Time) bool {
+	free := s.limit(host, now) - s.connections[host]
+	for _, other := range s.tenants {
+		if other != t && free > 0 {
+			free -= s.owed(other, host, now)
+		}
+	}
+	return free > 0
 }
 
 // connectionsChanged returns the message about how many connections a running job may open, nil if
@@ -75,7 +162,7 @@ func (s *scheduler) connectionsChanged(id string, now time.Time) *ConnectionsCha
 		return nil
 	}
 	free := max(0, s.limit(g.Host, now)-s.connections[g.Host])
-	n := min(s.share(g.Host, now), g.open+free)
+	n := min(s.share(g.tenant, g.Host, now), g.open+free)
 	if n == g.announced.Connections {
 		return nil
 	}
@@ -96,9 +183,7 @@ func (s *scheduler) closed(change *ConnectionsChanged, now time.Time) bool {
 }
 
 func (s *scheduler) setOpen(g *grant, n int) {
-	s.connections[g.Host] += n - g.open
+	addCount(s.connections, g.Host, n-g.open)
+	g.tenant.countHost(g.Host, hostUse{open: n - g.open})
 	g.open = n
-	if s.connections[g.Host] == 0 {
-		delete(s.connections, g.Host)
-	}
 }

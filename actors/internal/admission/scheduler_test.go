@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"pgregory.net/rapid"
 
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -328,7 +329,7 @@ func checkShares(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostC
 		if len(m.running) == slots && n < slots && a.queued[host] > 0 {
 			usable-- // for the job that gets the next slot
 		}
-		if share := a.share(host, now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
+		if share := a.share(a.tenants[namespace.Default], host, now); share < 1 || share*n > hostConnections || (share+1)*all <= usable {
 			t.Fatalf("%d jobs have %d of %d connections to %s each, and %d are held", n, share, hostConnections, host, held[host])
 		}
 	}

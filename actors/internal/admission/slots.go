@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/owner"
 	"godwit/cluster/placement"
 	clusterpb "godwit/protos/godwit/cluster/v1"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -20,6 +21,8 @@ type Config struct {
 	Slots int
 	// HostConnections is the limit for connections to one host from all nodes together.
 	HostConnections int
+	// Namespaces has the weights and quotas; nil if there is only the default namespace.
+	Namespaces namespace.Directory
 	// Ask sends a LeaseRequest to the coordinator of a host on another node.
 	Ask func(ctx context.Context, to placement.Member, call *clusterpb.HostLimitCall) (*clusterpb.HostLimitResult, error)
 	// Balancing is nil on a node that moves no work to others.
@@ -51,6 +54,7 @@ type slots struct {
 type (
 	// Request requests a slot for a job. The answer is Granted.
 	Request struct {
+		// ID is qualified with the job's namespace.
 		ID string
 		// ReplyTo is the actor that gets the answer.
 		ReplyTo *actor.PID
@@ -102,9 +106,16 @@ type (
 		// the time that it still needs.
 		Resumable bool
 		Left      time.Duration
+		// Connections is how many connections the job could use; 0 means 1.
+		Connections int
 	}
 	// Preempt asks a running job to release its slot and to request one again.
-	Preempt struct{ ID string }
+	Preempt struct {
+		ID string
+		// AnyPriority: the slot is for another namespace. Otherwise the request is void unless the
+		// job still has low priority.
+		AnyPriority bool
+	}
 	// HostBusy reports that a host asked for no requests until a given time.
 	HostBusy struct {
 		Host  string
@@ -144,7 +155,10 @@ func NewSlots(cfg Config) actor.Producer {
 // reset forgets all jobs.
 func (s *slots) reset() {
 	s.scheduler = newScheduler(s.cfg.Slots, s.coordinator.staticShare())
-	s.scheduler.clustered = s.coordinator.clustered()
+	s.scheduler.clustered, s.scheduler.nodes = s.coordinator.clustered(), s.coordinator.nodes()
+	if s.cfg.Namespaces != nil {
+		s.scheduler.namespaces = s.cfg.Namespaces
+	}
 	s.balancer = newBalancer()
 	stop(&s.next)
 }
@@ -221,6 +235,7 @@ func (s *slots) onReleaseAll(ctx actor.Context, msg *ReleaseAll) {
 func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	s.coordinator.setTopology(topology)
 	s.scheduler.hostConnections, s.scheduler.clustered = s.coordinator.staticShare(), s.coordinator.clustered()
+	s.scheduler.nodes = s.coordinator.nodes()
 	s.renewFast(ctx, rebalanceTime)
 	s.renew(ctx)
 	s.proposeOwners()
@@ -237,6 +252,12 @@ func (s *slots) onTick(ctx actor.Context) {
 	s.scheduler.markSilent(now)
 	for _, g := range s.scheduler.preempt(now) {
 		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID})
+	}
+	for _, g := range s.scheduler.reclaim(now) {
+		ctx.Send(g.ReplyTo, &Preempt{ID: g.ID, AnyPriority: true})
+	}
+	if len(s.scheduler.tenants) > 1 {
+		s.scheduler.unblockAll(now) // fewer connections may be owed to running jobs by now
 	}
 	if s.cfg.Balancing != nil && s.proposed != nil {
 		s.balance(ctx, now)

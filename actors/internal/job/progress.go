@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -50,9 +51,19 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 		}
 		// On average, the parts in flight are half complete.
 		p.Resumable = s.Traits.ReadBack || s.Gen.Ledger.Count() > 0 && timeFor(2*t.run.InFlight()) <= maxPartTime
-		p.Left = timeFor(p.Remaining)
+		p.Left, p.Connections = timeFor(p.Remaining), t.usefulConnections()
 	}
 	ctx.Send(t.cfg.Admission, p)
+}
+
+// usefulConnections returns how many connections a download could use: twice as many as it has if
+// their number limits it.
+func (t *job) usefulConnections() int {
+	report := t.performance()
+	if report.Limit != fetch.Connections {
+		return report.Connections
+	}
+	return min(2*report.Connections, cmp.Or(t.state.MaxConnections(), math.MaxInt32))
 }
 
 // resumable reports whether the transfer is a download that can be stopped and resumed, here or on
@@ -73,9 +84,9 @@ func mayExpire(url string) bool {
 	})
 }
 
-// onPreempt queues a transfer of low priority again. It keeps its bytes.
-func (t *job) onPreempt(ctx actor.Context) {
-	if t.state.Spec.Priority == request.PriorityLow && t.resumable() {
+// onPreempt queues a transfer again. It keeps its bytes.
+func (t *job) onPreempt(ctx actor.Context, msg *admission.Preempt) {
+	if (msg.AnyPriority || t.state.Spec.Priority == request.PriorityLow) && t.resumable() {
 		_ = t.apply(ctx, transfer.Revoked{})
 	}
 }

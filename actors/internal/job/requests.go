@@ -36,7 +36,7 @@ func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
 	case *admission.ConnectionsChanged:
 		t.onShare(ctx, msg)
 	case *admission.Preempt:
-		t.onPreempt(ctx)
+		t.onPreempt(ctx, msg)
 	case *TurnRevoked:
 		t.onTurnRevoked(ctx)
 	}

@@ -197,6 +197,7 @@ func (l *batchLogic) reportProgress(ctx actor.Context) {
 		left -= l.entries[i].Size()
 	}
 	p := &admission.Progress{ID: l.At.ID, Priority: l.spec.Template.Priority, Size: left + s.settled, Remaining: max(0, left-s.inFlight())}
+	p.Connections = int(min(l.remaining()-int64(len(l.large)), maxBatchConnections))
 	if s.done > 0 {
 		p.Resumable, p.Left = true, time.Since(s.began)/time.Duration(s.done)*time.Duration(l.remaining()-int64(len(l.large)))
 	}

@@ -1903,12 +1903,17 @@ func (x *HostLimitCall) GetDemands() []*HostDemand {
 
 type HostDemand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	// A host, or "namespace/NAME" in a demand for slots under a quota.
+	Host string `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
 	// Those that run or wait, and the connections that they may have.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
 	// The host asked the asker to be left alone until then.
-	BusyUntil     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
+	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
+	// How many jobs of the namespace may run on all nodes together; 0 for a host.
+	Quota int64 `protobuf:"varint,5,opt,name=quota,proto3" json:"quota,omitempty"`
+	// Empty if all jobs belong to the default namespace.
+	Claims        []*HostDemand_Claim `protobuf:"bytes,6,rep,name=claims,proto3" json:"claims,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1971,6 +1976,20 @@ func (x *HostDemand) GetBusyUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HostDemand) GetQuota() int64 {
+	if x != nil {
+		return x.Quota
+	}
+	return 0
+}
+
+func (x *HostDemand) GetClaims() []*HostDemand_Claim {
+	if x != nil {
+		return x.Claims
+	}
+	return nil
+}
+
 type HostLimitResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Leases        []*HostLease           `protobuf:"bytes,1,rep,name=leases,proto3" json:"leases,omitempty"`
@@ -2019,8 +2038,10 @@ type HostLease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
 	// How many connections the asker may open to the host.
-	Connections   int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
-	BusyUntil     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
+	Connections int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
+	BusyUntil   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
+	// The namespaces that have more than their share of the connections, while another has less.
+	Surplus       []string `protobuf:"bytes,4,rep,name=surplus,proto3" json:"surplus,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2072,6 +2093,13 @@ func (x *HostLease) GetConnections() int32 {
 func (x *HostLease) GetBusyUntil() *timestamppb.Timestamp {
 	if x != nil {
 		return x.BusyUntil
+	}
+	return nil
+}
+
+func (x *HostLease) GetSurplus() []string {
+	if x != nil {
+		return x.Surplus
 	}
 	return nil
 }
@@ -3367,6 +3395,75 @@ func (x *LeadResult) GetId() string {
 	return ""
 }
 
+// Claim is the part of a demand that belongs to one namespace, in connections.
+type HostDemand_Claim struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Namespace     string                 `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	Weight        int64                  `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
+	Demand        int64                  `protobuf:"varint,3,opt,name=demand,proto3" json:"demand,omitempty"`
+	InUse         int64                  `protobuf:"varint,4,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostDemand_Claim) Reset() {
+	*x = HostDemand_Claim{}
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostDemand_Claim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostDemand_Claim) ProtoMessage() {}
+
+func (x *HostDemand_Claim) ProtoReflect() protoreflect.Message {
+	mi := &file_godwit_cluster_v1_peer_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostDemand_Claim.ProtoReflect.Descriptor instead.
+func (*HostDemand_Claim) Descriptor() ([]byte, []int) {
+	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{28, 0}
+}
+
+func (x *HostDemand_Claim) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *HostDemand_Claim) GetWeight() int64 {
+	if x != nil {
+		return x.Weight
+	}
+	return 0
+}
+
+func (x *HostDemand_Claim) GetDemand() int64 {
+	if x != nil {
+		return x.Demand
+	}
+	return 0
+}
+
+func (x *HostDemand_Claim) GetInUse() int64 {
+	if x != nil {
+		return x.InUse
+	}
+	return 0
+}
+
 var File_godwit_cluster_v1_peer_proto protoreflect.FileDescriptor
 
 const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
@@ -3530,21 +3627,29 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"RoleResult\"H\n" +
 	"\rHostLimitCall\x127\n" +
-	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\x93\x01\n" +
+	"\ademands\x18\x01 \x03(\v2\x1d.godwit.cluster.v1.HostDemandR\ademands\"\xd4\x02\n" +
 	"\n" +
 	"HostDemand\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12\x1c\n" +
 	"\ttransfers\x18\x02 \x01(\x05R\ttransfers\x12\x18\n" +
 	"\arunning\x18\x04 \x01(\x05R\arunning\x129\n" +
 	"\n" +
-	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\"G\n" +
+	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x14\n" +
+	"\x05quota\x18\x05 \x01(\x03R\x05quota\x12;\n" +
+	"\x06claims\x18\x06 \x03(\v2#.godwit.cluster.v1.HostDemand.ClaimR\x06claims\x1al\n" +
+	"\x05Claim\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x16\n" +
+	"\x06weight\x18\x02 \x01(\x03R\x06weight\x12\x16\n" +
+	"\x06demand\x18\x03 \x01(\x03R\x06demand\x12\x15\n" +
+	"\x06in_use\x18\x04 \x01(\x03R\x05inUse\"G\n" +
 	"\x0fHostLimitResult\x124\n" +
-	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"|\n" +
+	"\x06leases\x18\x01 \x03(\v2\x1c.godwit.cluster.v1.HostLeaseR\x06leases\"\x96\x01\n" +
 	"\tHostLease\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x12 \n" +
 	"\vconnections\x18\x02 \x01(\x05R\vconnections\x129\n" +
 	"\n" +
-	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\"T\n" +
+	"busy_until\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tbusyUntil\x12\x18\n" +
+	"\asurplus\x18\x04 \x03(\tR\asurplus\"T\n" +
 	"\n" +
 	"EntityCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
@@ -3663,7 +3768,7 @@ func file_godwit_cluster_v1_peer_proto_rawDescGZIP() []byte {
 	return file_godwit_cluster_v1_peer_proto_rawDescData
 }
 
-var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_godwit_cluster_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	(*CreateCall)(nil),            // 0: godwit.cluster.v1.CreateCall
 	(*CommandCall)(nil),           // 1: godwit.cluster.v1.CommandCall
@@ -3718,15 +3823,16 @@ var file_godwit_cluster_v1_peer_proto_goTypes = []any{
 	nil,                           // 50: godwit.cluster.v1.ListCall.LabelsEntry
 	nil,                           // 51: godwit.cluster.v1.StatusResult.TransfersEntry
 	nil,                           // 52: godwit.cluster.v1.StatusResult.AttentionEntry
-	(*v1.Transfer)(nil),           // 53: godwit.record.v1.Transfer
-	(*timestamppb.Timestamp)(nil), // 54: google.protobuf.Timestamp
-	(*v1.Error)(nil),              // 55: godwit.record.v1.Error
-	(*v1.CompletionGroup)(nil),    // 56: godwit.record.v1.CompletionGroup
-	(*v1.Task)(nil),               // 57: godwit.record.v1.Task
-	(*v1.Group)(nil),              // 58: godwit.record.v1.Group
+	(*HostDemand_Claim)(nil),      // 53: godwit.cluster.v1.HostDemand.Claim
+	(*v1.Transfer)(nil),           // 54: godwit.record.v1.Transfer
+	(*timestamppb.Timestamp)(nil), // 55: google.protobuf.Timestamp
+	(*v1.Error)(nil),              // 56: godwit.record.v1.Error
+	(*v1.CompletionGroup)(nil),    // 57: godwit.record.v1.CompletionGroup
+	(*v1.Task)(nil),               // 58: godwit.record.v1.Task
+	(*v1.Group)(nil),              // 59: godwit.record.v1.Group
 }
 var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
-	53, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
+	54, // 0: godwit.cluster.v1.CreateCall.transfer:type_name -> godwit.record.v1.Transfer
 	2,  // 1: godwit.cluster.v1.CommandCall.start:type_name -> godwit.cluster.v1.Start
 	3,  // 2: godwit.cluster.v1.CommandCall.pause:type_name -> godwit.cluster.v1.Pause
 	4,  // 3: godwit.cluster.v1.CommandCall.resume:type_name -> godwit.cluster.v1.Resume
@@ -3735,34 +3841,35 @@ var file_godwit_cluster_v1_peer_proto_depIdxs = []int32{
 	9,  // 6: godwit.cluster.v1.CommandCall.update:type_name -> godwit.cluster.v1.Update
 	6,  // 7: godwit.cluster.v1.CommandCall.acknowledge:type_name -> godwit.cluster.v1.Acknowledge
 	7,  // 8: godwit.cluster.v1.CommandCall.delete:type_name -> godwit.cluster.v1.Delete
-	54, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
+	55, // 9: godwit.cluster.v1.Update.start_time:type_name -> google.protobuf.Timestamp
 	15, // 10: godwit.cluster.v1.Result.snapshot:type_name -> godwit.cluster.v1.Snapshot
-	55, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
-	53, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
+	56, // 11: godwit.cluster.v1.Result.error:type_name -> godwit.record.v1.Error
+	54, // 12: godwit.cluster.v1.Snapshot.transfer:type_name -> godwit.record.v1.Transfer
 	16, // 13: godwit.cluster.v1.Snapshot.ranges:type_name -> godwit.cluster.v1.Range
 	50, // 14: godwit.cluster.v1.ListCall.labels:type_name -> godwit.cluster.v1.ListCall.LabelsEntry
 	15, // 15: godwit.cluster.v1.ListResult.transfers:type_name -> godwit.cluster.v1.Snapshot
-	55, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
+	56, // 16: godwit.cluster.v1.ListResult.error:type_name -> godwit.record.v1.Error
 	15, // 17: godwit.cluster.v1.FollowResult.transfers:type_name -> godwit.cluster.v1.Snapshot
 	51, // 18: godwit.cluster.v1.StatusResult.transfers:type_name -> godwit.cluster.v1.StatusResult.TransfersEntry
 	52, // 19: godwit.cluster.v1.StatusResult.attention:type_name -> godwit.cluster.v1.StatusResult.AttentionEntry
 	28, // 20: godwit.cluster.v1.HostLimitCall.demands:type_name -> godwit.cluster.v1.HostDemand
-	54, // 21: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
-	30, // 22: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
-	54, // 23: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
-	55, // 24: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
-	37, // 25: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
-	54, // 26: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
-	54, // 27: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
-	56, // 28: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
-	57, // 29: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
-	58, // 30: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
-	44, // 31: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	55, // 21: godwit.cluster.v1.HostDemand.busy_until:type_name -> google.protobuf.Timestamp
+	53, // 22: godwit.cluster.v1.HostDemand.claims:type_name -> godwit.cluster.v1.HostDemand.Claim
+	30, // 23: godwit.cluster.v1.HostLimitResult.leases:type_name -> godwit.cluster.v1.HostLease
+	55, // 24: godwit.cluster.v1.HostLease.busy_until:type_name -> google.protobuf.Timestamp
+	56, // 25: godwit.cluster.v1.EntityResult.error:type_name -> godwit.record.v1.Error
+	37, // 26: godwit.cluster.v1.CensusResult.members:type_name -> godwit.cluster.v1.Member
+	55, // 27: godwit.cluster.v1.Member.created:type_name -> google.protobuf.Timestamp
+	55, // 28: godwit.cluster.v1.Member.not_before:type_name -> google.protobuf.Timestamp
+	57, // 29: godwit.cluster.v1.CompletionState.group:type_name -> godwit.record.v1.CompletionGroup
+	58, // 30: godwit.cluster.v1.TaskState.task:type_name -> godwit.record.v1.Task
+	59, // 31: godwit.cluster.v1.GroupState.group:type_name -> godwit.record.v1.Group
+	44, // 32: godwit.cluster.v1.GroupChange.move:type_name -> godwit.cluster.v1.Move
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_godwit_cluster_v1_peer_proto_init() }
@@ -3788,7 +3895,7 @@ func file_godwit_cluster_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_godwit_cluster_v1_peer_proto_rawDesc), len(file_godwit_cluster_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   53,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

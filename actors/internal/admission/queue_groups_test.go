@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"godwit/actors/record"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -131,8 +132,8 @@ func TestOnlyResumableJobsOfLowPriorityArePreempted(t *testing.T) {
 				s.remove(g.ID)
 			}
 		}
-		if want := []string{"/x/LOW1 at 6"}; !slices.Equal(preempted, want) || s.runningHigh != 1 {
-			t.Errorf("%s: preempted %v for %d jobs, want %v for one", name, preempted, s.runningHigh, want)
+		if want := []string{"/x/LOW1 at 6"}; !slices.Equal(preempted, want) || s.tenants[namespace.Default].runningHigh != 1 {
+			t.Errorf("%s: preempted %v for %d jobs, want %v for one", name, preempted, s.tenants[namespace.Default].runningHigh, want)
 		}
 	}
 }

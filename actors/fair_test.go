@@ -1,0 +1,173 @@
+package actors_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/actorstest"
+	"godwit/actors/record"
+	"godwit/cluster/placement"
+	"godwit/storage/backend"
+	"godwit/transfer"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// settings is a directory of namespaces that a test changes while nodes run.
+type settings struct {
+	current atomic.Pointer[namespace.Fixed]
+}
+
+func (s *settings) set(all ...namespace.Settings) { s.current.Store((*namespace.Fixed)(&all)) }
+func (s *settings) All() []namespace.Settings     { return s.current.Load().All() }
+
+func (s *settings) Lookup(name string) (namespace.Settings, bool) {
+	return s.current.Load().Lookup(name)
+}
+
+// sharedCluster is a cluster with the namespaces "a" and "b", whose downloads are from one host.
+type sharedCluster struct {
+	*testCluster
+	settings
+	ids []string
+	// numbered counts the ids that were tried.
+	numbered int
+}
+
+// inShared runs a test whose downloads take about the given time.
+func inShared(t *testing.T, nodes, connections int, duration time.Duration, test func(c *sharedCluster)) {
+	t.Helper()
+	const parts = 4
+	inCluster(t, parts, 0, func(tc *testCluster) {
+		c := &sharedCluster{testCluster: tc}
+		c.set(namespace.Settings{Name: "a"}, namespace.Settings{Name: "b"})
+		c.source.Script = func(int, backend.Request) actorstest.Answer {
+			return actorstest.Answer{Rate: int64(parts * partSize / duration.Seconds())}
+		}
+		c.config = func(cfg *actors.Config) { cfg.Namespaces, cfg.HostConnections = &c.settings, connections }
+		for i := range nodes {
+			c.start(fmt.Sprint("n", i+1))
+		}
+		settle(5 * time.Second)
+		test(c)
+	})
+}
+
+// next returns the spec of a new download of a namespace. With a node, its shard is on that one of three
+// nodes.
+func (c *sharedCluster) next(ns, node string) request.Spec {
+	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, record.Shards)
+	for {
+		c.numbered++
+		name := fmt.Sprint(ns, c.numbered)
+		if id := namespace.Qualify(ns, name); node == "" || home[record.ShardOf(id)] == node {
+			spec := c.spec(name, oneConnection)
+			spec.ID = id
+			return spec
+		}
+	}
+}
+
+func (c *sharedCluster) submit(ns, node string, n int) (ids []string) {
+	c.Helper()
+	for range n {
+		ids = append(ids, c.create(c.any(0), c.next(ns, node), true).State.Spec.ID)
+	}
+	c.ids = append(c.ids, ids...)
+	return ids
+}
+
+// running returns the number of running downloads by namespace.
+func (c *sharedCluster) running() map[string]int {
+	counts := map[string]int{}
+	for _, snap := range c.getAll(c.ids) {
+		if snap.State.Phase == transfer.PhaseRunning {
+			counts[namespace.Of(snap.State.Spec.ID)]++
+		}
+	}
+	return counts
+}
+
+func (c *sharedCluster) wantRunning(want map[string]int) {
+	c.Helper()
+	if got := c.running(); !maps.Equal(got, want) {
+		c.Fatalf("the running downloads are %v, want %v", got, want)
+	}
+}
+
+func TestAShareComesBackFromLongDownloads(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes int
+		// The downloads of the two namespaces are on these nodes.
+		a, b string
+	}{"one node": {1, "", ""}, "same node": {3, "n1", "n1"}, "other node": {3, "n1", "n2"}} {
+		t.Run(name, func(t *testing.T) {
+			inShared(t, test.nodes, 4, 2*time.Minute, func(c *sharedCluster) {
+				c.submit("a", test.a, 6)
+				settle(10 * time.Second)
+				c.submit("b", test.b, 1)
+				settle(29 * time.Second)
+				c.wantRunning(map[string]int{"a": 4})
+				settle(6 * time.Second)
+				c.wantRunning(map[string]int{"a": 3, "b": 1})
+				for _, id := range c.ids {
+					c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+					c.checkResult(namespace.Plain(id))
+				}
+				if _, most := c.source.Active(); most > 4 {
+					c.Errorf("%d connections were open, want at most 4", most)
+				}
+				if got, want := c.meter.count("received"), len(c.ids)*4*partSize; got != want {
+					c.Errorf("%d bytes were received, want %d", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestWeightsHoldInACluster(t *testing.T) {
+	inShared(t, 3, 12, 3*time.Second, func(c *sharedCluster) {
+		c.set(namespace.Settings{Name: "a", Weight: 2}, namespace.Settings{Name: "b"})
+		c.submit("b", "", 120)
+		c.submit("a", "", 220)
+		settle(time.Minute)
+		done := map[string]float64{}
+		for _, snap := range c.getAll(c.ids) {
+			if snap.State.Phase == transfer.PhaseCompleted {
+				done[namespace.Of(snap.State.Spec.ID)]++
+			}
+		}
+		done["b"] -= 12 // those that had started before
+		if ratio := done["a"] / done["b"]; ratio < 1.8 || ratio > 2.2 {
+			c.Errorf("completed %v, want a ratio of 2", done)
+		}
+	})
+}
+
+func TestMaxRunningHoldsInACluster(t *testing.T) {
+	inShared(t, 3, 32, 20*time.Second, func(c *sharedCluster) {
+		c.set(namespace.Settings{Name: "a", MaxRunning: 2})
+		ids := slices.Concat(c.submit("a", "n1", 4), c.submit("a", "n2", 4), c.submit("a", "n3", 4))
+		settle(7 * time.Second)
+		c.wantRunning(map[string]int{"a": 2})
+		_, reasons, err := c.any(0).Explain(c.Context(), ids[11])
+		if err != nil || !strings.Contains(reasons[0], "(--max-running 2)") {
+			c.Errorf("the reasons are %q, %v", reasons, err)
+		}
+		c.set(namespace.Settings{Name: "a", MaxRunning: 5})
+		settle(6 * time.Second)
+		c.wantRunning(map[string]int{"a": 5})
+		for _, id := range ids {
+			c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+		}
+		if _, most := c.source.Active(); most != 5 {
+			c.Errorf("%d downloads ran at a time, want 5", most)
+		}
+	})
+}

@@ -1,0 +1,226 @@
+package admission
+
+import (
+	"container/heap"
+
+	"godwit/transfer/request"
+)
+
+// The levels at which the slots of a namespace are shared, from the top.
+const (
+	groupLevel = iota
+	hostLevel
+	levels
+)
+
+// path is the position of a job in a queue.
+type path [levels]string
+
+func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Host} }
+
+func (r *Request) high() bool { return r.Priority == request.PriorityHigh }
+
+// account identifies the jobs whose paths are the same down to a level.
+type account struct {
+	level int
+	path  path
+}
+
+func (p path) account(level int) account {
+	clear(p[level+1:])
+	return account{level, p}
+}
+
+// usage counts the slots in use. All queues of a namespace share it.
+type usage struct {
+	slots map[account]int
+	// grants counts the slots that were ever granted, and serves as a clock.
+	grants uint64
+}
+
+// add changes the slots in use on a path.
+func (u *usage) add(p path, n int) {
+	for level := range levels {
+		addCount(u.slots, p.account(level), n)
+	}
+	if n > 0 {
+		u.grants++
+	}
+}
+
+// addCount changes a counter in a map that has no zeros.
+func addCount[K comparable](counts map[K]int, key K, n int) {
+	if counts[key] += n; counts[key] == 0 {
+		delete(counts, key)
+	}
+}
+
+// groupQueue has the waiting jobs of one namespace in the order in which they get slots: at each
+// level the branch with the fewest slots in use comes first. Jobs of high priority have a tree of
+// their own. Every operation takes logarithmic time.
+type groupQueue struct {
+	usage       *usage
+	high, other branch
+	size        int
+}
+
+// branch has the waiting jobs of an account.
+type branch struct {
+	// inUse is a copy from usage. served makes branches take turns: a new branch comes last, but
+	// before the branch that got the latest slot. It is 0 below the level of groups, where age
+	// decides.
+	inUse  int
+	served uint64
+	// first is the job that is next in this branch.
+	first *waiter
+	// A branch has children, or jobs at the lowest level. index is its position in the order of
+	// its parent.
+	children map[string]*branch
+	order    branches
+	jobs     waiters
+	index    int
+}
+
+func (b *branch) before(o *branch) bool {
+	switch {
+	case b.inUse != o.inUse:
+		return b.inUse < o.inUse
+	case b.served != o.served:
+		return b.served < o.served
+	}
+	return b.first.before(o.first)
+}
+
+// Len returns the number of jobs. A nil queue is empty.
+func (q *groupQueue) Len() int {
+	if q == nil {
+		return 0
+	}
+	return q.size
+}
+
+func (q *groupQueue) tree(e *waiter) *branch {
+	if e.request.high() {
+		return &q.high
+	}
+	return &q.other
+}
+
+func (q *groupQueue) push(e *waiter) {
+	q.size++
+	q.edit(q.tree(e), e.request.path(), 0, func(leaf *branch) { heap.Push(&leaf.jobs, e) })
+}
+
+func (q *groupQueue) remove(e *waiter) {
+	q.size--
+	q.edit(q.tree(e), e.request.path(), 0, func(leaf *branch) { heap.Remove(&leaf.jobs, e.index) })
+}
+
+// edit changes the jobs at the end of a path, and restores the order on the way back.
+func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch)) {
+	if level == levels {
+		change(b)
+		b.setFirst()
+		return
+	}
+	child, known := b.children[p[level]]
+	if !known {
+		child = &branch{inUse: q.usage.slots[p.account(level)], jobs: waiters{before: (*waiter).before}}
+		if level <= groupLevel {
+			child.served = 2 * q.usage.grants
+		}
+	}
+	q.edit(child, p, level+1, change)
+	switch {
+	case !known:
+		if b.children == nil {
+			b.children = map[string]*branch{}
+		}
+		b.children[p[level]] = child
+		heap.Push(&b.order, child)
+	case child.first == nil:
+		delete(b.children, p[level])
+		heap.Remove(&b.order, child.index)
+	default:
+		heap.Fix(&b.order, child.index)
+	}
+	b.setFirst()
+}
+
+// reorder must be called when the usage of a path has changed; granted: it has got a slot.
+func (q *groupQueue) reorder(p path, granted bool) {
+	q.reorderBranch(&q.high, p, 0, granted)
+	q.reorderBranch(&q.other, p, 0, granted)
+}
+
+func (q *groupQueue) reorderBranch(b *branch, p path, level int, granted bool) {
+	if level == levels || b.children[p[level]] == nil {
+		return
+	}
+	child := b.children[p[level]]
+	child.inUse = q.usage.slots[p.account(level)]
+	if granted && level <= groupLevel {
+		child.served = 2*q.usage.grants + 1
+	}
+	q.reorderBranch(child, p, level+1, granted)
+	heap.Fix(&b.order, child.index)
+	b.setFirst()
+}
+
+func (b *branch) setFirst() {
+	switch {
+	case len(b.order) > 0:
+		b.first = b.order[0].first
+	case b.jobs.Len() > 0:
+		b.first = b.jobs.all[0]
+	default:
+		b.first = nil
+	}
+}
+
+// groupsExamined is how many of the first groups next examines for one that has no slot.
+const groupsExamined = 32
+
+// next returns the next job of a queue that is not empty. Jobs of high priority come first, but if
+// they are dominant, a group without any slot gets one for a job of default priority.
+func (q *groupQueue) next(dominant bool) *waiter {
+	e := q.high.first
+	switch {
+	case e == nil:
+		e = q.other.first
+	case dominant:
+		for _, b := range q.other.order[:min(len(q.other.order), groupsExamined)] {
+			if b.inUse == 0 && b.first.request.Priority != request.PriorityLow {
+				e = b.first
+				break
+			}
+		}
+	}
+	return e
+}
+
+// branches is a container/heap.
+type branches []*branch
+
+func (h *branches) Len() int           { return len(*h) }
+func (h *branches) Less(i, j int) bool { return (*h)[i].before((*h)[j]) }
+
+func (h *branches) Swap(i, j int) {
+	all := *h
+	all[i], all[j] = all[j], all[i]
+	all[i].index, all[j].index = i, j
+}
+
+func (h *branches) Push(x any) {
+	b := x.(*branch)
+	b.index = len(*h)
+	*h = append(*h, b)
+}
+
+func (h *branches) Pop() any {
+	all, last := *h, len(*h)-1
+	b := all[last]
+	all[last] = nil
+	*h = all[:last]
+	return b
+}

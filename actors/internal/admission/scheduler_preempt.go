@@ -1,0 +1,207 @@
+package admission
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"godwit/transfer/request"
+)
+
+// A running job that can resume is stopped in two cases: it has low priority and a job of high priority
+// in its namespace waits, or its namespace has borrowed the share of another one.
+
+const (
+	// preemptAfter is how long a job of high priority waits for a slot to become free.
+	preemptAfter = time.Second
+	// reclaimAfter is how long a namespace below its share waits for other jobs to end.
+	reclaimAfter = 30 * time.Second
+	// releaseTime is how long a preempted job may take to release its slot before another is chosen.
+	releaseTime = 2 * time.Second
+)
+
+// interruptible reports whether stopping the job loses nothing, and frees its slot sooner than waiting.
+func (g *grant) interruptible() bool {
+	return g.progress.Resumable && g.progress.Left >= preemptAfter && !g.idle
+}
+
+// preemptible reports whether the job would give its slot to one of high priority.
+func (g *grant) preemptible() bool {
+	return g.progress.Priority == request.PriorityLow && g.interruptible()
+}
+
+// victim marks and returns the running job that matches and has the lowest priority, and among those
+// the one that has started last. It returns no job if none matches.
+func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
+	var best *grant
+	for _, g := range s.running {
+		if matches(g) && (best == nil || cmp.Or(cmp.Compare(g.urgency(), best.urgency()), best.since.Compare(g.since)) < 0) {
+			best = g
+		}
+	}
+	if best == nil {
+		return nil
+	}
+	best.progress.Resumable, best.preempted = false, now // Resumable until its next report
+	return []*grant{best}
+}
+
+func (g *grant) urgency() int {
+	switch g.progress.Priority {
+	case request.PriorityLow:
+		return -1
+	case request.PriorityHigh:
+		return 1
+	}
+	return 0
+}
+
+// preempt returns the jobs that must free their slots or connections for jobs of high priority.
+// The caller leaves them time to do so before the next call.
+func (s *scheduler) preempt(now time.Time) (victims []*grant) {
+	overdue := func(q *groupQueue) bool {
+		e := q.high.first
+		return e != nil && now.Sub(e.since) >= preemptAfter && !s.busy[e.request.Host].After(now) && s.held[e.shard] == nil
+	}
+	add := func(t *tenant, host string) {
+		victims = append(victims, s.victim(now, func(g *grant) bool {
+			return g.tenant == t && g.preemptible() && (host == "" || g.Host == host)
+		})...)
+	}
+	for t, q := range s.waiting.of {
+		if (!s.hasSlot() || t.capped()) && overdue(q) {
+			add(t, s.fullHost(q.high.first, now))
+		}
+	}
+	for host, blocked := range s.blocked {
+		for t, q := range blocked.of {
+			// Jobs with several connections close some without being stopped.
+			if overdue(q) && s.perHost[host] >= s.limit(host, now) {
+				add(t, host)
+			}
+		}
+	}
+	return victims
+}
+
+// fullHost returns the host of a job if that host has no free connection, and "" otherwise.
+func (s *scheduler) fullHost(e *waiter, now time.Time) string {
+	if host := e.request.Host; s.connections[host] >= s.limit(host, now) {
+		return host
+	}
+	return ""
+}
+
+// shortfall is a resource of which a namespace has less than its share.
+type shortfall struct {
+	tenant *tenant
+	// host is that of the connections. It is "" for slots, unless the next job needs a connection too.
+	host string
+	// claims are those of all namespaces, with the number of their running jobs as inUse.
+	claims []claim
+}
+
+// reclaim returns the jobs that must free their slots or connections for other namespaces: at most one
+// for each resource, and none while an earlier one is still stopping.
+func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
+	shortfalls := slices.Concat(s.slotShortfalls(now), s.hostShortfalls(now))
+	for _, t := range s.tenants {
+		if slices.ContainsFunc(shortfalls, func(f shortfall) bool { return f.tenant == t }) {
+			t.belowSince = cmp.Or(t.belowSince, now)
+		} else {
+			t.belowSince = time.Time{}
+		}
+		t.overdue = !t.belowSince.IsZero() && now.Sub(t.belowSince) >= reclaimAfter
+	}
+	for _, f := range shortfalls {
+		if f.tenant.overdue && !s.stopping(f.host, now) {
+			victims = append(victims, s.borrower(f, now)...)
+		}
+	}
+	// A namespace that waits on another node gets the connections above the lease of this one.
+	for host, jobs := range s.perHost {
+		l := s.leases[host]
+		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && jobs > l.connections && !s.stopping(host, now) {
+			victims = append(victims, s.victim(now, func(g *grant) bool {
+				return g.Host == host && g.interruptible() && slices.Contains(l.surplus, g.tenant.name)
+			})...)
+		}
+	}
+	return victims
+}
+
+// stopping reports whether a job of a host, or of any host for "", is about to release its slot.
+func (s *scheduler) stopping(host string, now time.Time) bool {
+	for _, g := range s.running {
+		if (host == "" || g.Host == host) && now.Sub(g.preempted) < releaseTime {
+			return true
+		}
+	}
+	return false
+}
+
+// borrower returns a job of the namespace that exceeds its share most and has one that can be stopped.
+func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
+	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
+	for _, c := range f.claims {
+		found := s.victim(now, func(g *grant) bool {
+			// If the shares are less than one job, the namespaces take turns.
+			turnIsOver := c.inUse > 1 || now.Sub(g.since) >= reclaimAfter
+			return g.tenant.name == c.name && c.excess() > 0 && turnIsOver && g.interruptible() && (f.host == "" || g.Host == f.host)
+		})
+		if found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+func (s *scheduler) slotShortfalls(now time.Time) (out []shortfall) {
+	if len(s.tenants) < 2 || s.hasSlot() {
+		return nil
+	}
+	var claims []claim
+	for _, t := range s.tenants {
+		if demand := t.running + min(s.waiting.of[t].Len(), t.room()); demand > 0 {
+			claims = append(claims, claim{name: t.name, weight: t.weight, demand: demand, inUse: t.running})
+		}
+	}
+	divide(len(s.running), claims)
+	for _, c := range claims {
+		if t := s.tenants[c.name]; c.below() {
+			next := s.waiting.of[t].next(false)
+			if s.busy[next.request.Host].After(now) {
+				continue
+			}
+			out = append(out, shortfall{t, s.fullHost(next, now), slices.Clone(claims)})
+		}
+	}
+	return out
+}
+
+func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
+	if len(s.tenants) < 2 {
+		return nil
+	}
+	for host := range s.perHost {
+		blocked := func(t *tenant) int {
+			if q := s.blocked[host]; q != nil && !s.busy[host].After(now) {
+				return min(q.of[t].Len(), t.room())
+			}
+			return 0
+		}
+		claims := s.hostClaims(host, blocked)
+		divide(s.limit(host, now), claims)
+		// Jobs with several connections close some without being stopped, so only their number counts.
+		jobs := slices.Clone(claims)
+		for i := range jobs {
+			jobs[i].inUse = s.tenants[jobs[i].name].hosts[host].jobs
+		}
+		for _, c := range claims {
+			if t := s.tenants[c.name]; c.below() && (blocked(t) > 0 || s.owed(t, host, now) > 0) {
+				out = append(out, shortfall{t, host, jobs})
+			}
+		}
+	}
+	return out
+}
