@@ -16,21 +16,21 @@ import (
 // What follows up to the second line of dashes is in docs/tasks.md.
 // ----
 
-// receive makes the handler of a webhook. Handle is called once for a message
-// if first tells, by the message's id, that it has not been handled yet.
+// receive returns a webhook handler. It calls handle for each verified message
+// whose id is new, as reported by first.
 func receive(secret string, first func(id string) bool, handle func(event []byte) error) (http.Handler, error) {
 	hook, err := standardwebhooks.NewWebhook(secret)
 	if err != nil {
 		return nil, err
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// The signature is over the bytes as they came: verify before decoding.
+		// The signature covers the raw body, so verify it before decoding.
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 16<<20))
 		if err != nil {
 			http.Error(w, "too large", http.StatusRequestEntityTooLarge)
 			return
 		}
-		// Compares in constant time, and refuses what is older than 5 minutes.
+		// Verify compares in constant time and rejects messages older than 5 minutes.
 		if err := hook.Verify(body, r.Header); err != nil {
 			http.Error(w, "not signed with our secret, or too old", http.StatusUnauthorized)
 			return
