@@ -9,16 +9,17 @@ import (
 // Status is the status of a run.
 type Status string
 
-// The statuses. A run has ended unless it is running or paused.
+// The statuses. A run has ended unless it is running or paused. Events, logs and metrics show the
+// values, which equal the names in the API.
 const (
 	StatusRunning Status = "RUNNING"
 	// StatusPaused: the run waits for a user to resume it.
 	StatusPaused Status = "PAUSED"
 	// StatusSucceeded: the destination has everything that was selected. Of a dry run: the plan is
 	// complete and has no failed entry.
-	StatusSucceeded Status = "SUCCEEDED"
+	StatusSucceeded Status = "COMPLETED"
 	// StatusHeld: everything was copied, and the deletions wait for approval.
-	StatusHeld Status = "HELD"
+	StatusHeld Status = "NEEDS_APPROVAL"
 	// StatusIncomplete: some files have failed, or some folders could not be listed.
 	StatusIncomplete Status = "INCOMPLETE"
 	// StatusFailed: the run has stopped as a whole, with Run.Err.
