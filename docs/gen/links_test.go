@@ -69,6 +69,15 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
+// TestPagesShowTheExamples checks that the pages show the scripts that the tests of package node run.
+func TestPagesShowTheExamples(t *testing.T) {
+	for page, script := range map[string]string{"python.md": "download.py", "nightly.md": "after-sync.sh"} {
+		if !strings.Contains(read(t, filepath.Join(root, "docs", page)), read(t, filepath.Join(root, "docs/examples", script))) {
+			t.Errorf("docs/%s does not show the current docs/examples/%s", page, script)
+		}
+	}
+}
+
 // TestSampleIsTheExample wants the program on the page of the Go client to be the
 // one that is compiled.
 func TestSampleIsTheExample(t *testing.T) {
