@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"godwit/internal/network/framing"
 	"godwit/transfer/errcode"
 )
 
@@ -33,8 +34,8 @@ type failure struct {
 	cause error
 	// host was asked, through a proxy if that is not "".
 	host, proxy string
-	// handshake: agreeing on TLS failed. ended: the connection is at its end.
-	handshake, ended bool
+	// handshake: agreeing on TLS failed.
+	handshake bool
 }
 
 // classify gives a failure its code. The text of the error is dropped unless it
@@ -67,8 +68,8 @@ func (f failure) classify() *errcode.Error {
 		return fail(errcode.Offline, "there is no way to the network of "+peer)
 	case isConnect(f.err):
 		return fail(errcode.Connect, peer+" cannot be reached")
-	case !f.ended && isProtocol(f.err):
-		return fail(errcode.Protocol, peer+" does not speak HTTP as it should")
+	case violation(f.err) != "":
+		return fail(errcode.Protocol, "the response of "+peer+" is invalid: "+violation(f.err))
 	}
 	return fail(errcode.Reset, "the connection broke")
 }
@@ -158,25 +159,27 @@ func unreachableText(text string) bool {
 	return false
 }
 
-// isProtocol recognises what net/http says of broken messages. It has no types
-// for most of it.
-func isProtocol(err error) bool {
-	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) {
-		return false
+// violation says what is wrong with an invalid response, and is "" for any other error. Package
+// net/http has no types for the errors of HTTP/2.
+func violation(err error) string {
+	if invalid, ok := errors.AsType[*framing.Error](err); ok {
+		return invalid.Reason
 	}
-	text := err.Error()
-	for _, part := range []string{
-		"malformed", "server response headers exceeded", "header list larger", "bad Content-Length",
-		"invalid Content-Length", "multiple Content-Length", "Content-Length headers", "unsupported transfer encoding",
-		"too many transfer encodings", "invalid byte in chunk length", "chunk length too large", "chunked line ends",
-		"chunked encoding contains", "header line too long", "line too long", "invalid header", "too many 1xx",
-		"status code", "PROTOCOL_ERROR", "COMPRESSION_ERROR", "FRAME_SIZE_ERROR",
+	for _, known := range []struct{ text, reason string }{
+		{"server response headers exceeded", "its header is too large"},
+		{"header list larger", "its header is too large"},
+		{"too many 1xx", "it has too many informational responses"},
+		{"malformed", "its header is malformed"},
+		{"invalid header", "its header is malformed"},
+		{"PROTOCOL_ERROR", "it violates HTTP/2"},
+		{"COMPRESSION_ERROR", "it violates HTTP/2"},
+		{"FRAME_SIZE_ERROR", "it violates HTTP/2"},
 	} {
-		if strings.Contains(text, part) {
-			return true
+		if strings.Contains(err.Error(), known.text) {
+			return known.reason
 		}
 	}
-	return false
+	return ""
 }
 
 // safeCause is the part of an error that is safe to keep: the number of a system

@@ -12,9 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// endConn is a connection that remembers what net/http does not tell: whether
-// reading failed or came to its end (the parsers of net/http report a message
-// that was cut short as malformed), and whether anything was written.
+// endConn is a connection that remembers what net/http does not tell: whether anything was written.
 //
 // It also says how long writing may stand still, and tells that it failed only
 // when all that the server had sent was read: a server that refuses content
@@ -22,7 +20,6 @@ import (
 type endConn struct {
 	net.Conn
 	stallAfter time.Duration
-	ended      atomic.Bool
 	written    atomic.Int64
 	// deadline: somebody else has set one for writing. broken: writing failed, and
 	// TLS need not try to say goodbye.
@@ -40,7 +37,6 @@ func newEndConn(conn net.Conn, stallAfter time.Duration) *endConn {
 func (c *endConn) Read(p []byte) (int, error) {
 	n, err := c.ahead.read(c.Conn, p)
 	if err != nil {
-		c.ended.Store(true)
 		c.end()
 	}
 	return n, err
@@ -117,6 +113,8 @@ func innermost(c net.Conn) *endConn {
 		switch x := c.(type) {
 		case *endConn:
 			return x
+		case *httpConn:
+			c = x.Conn
 		case *tls.Conn:
 			c = x.NetConn()
 		default:

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
@@ -24,6 +25,7 @@ type Exchange struct {
 	host, proxy string
 	// Response is nil until there is one.
 	Response *http.Response
+	isHEAD   atomic.Bool
 	// The transport's own goroutines set what follows: whether a handshake
 	// failed, the connection in use, and how many bytes were written to it before
 	// this.
@@ -49,7 +51,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 				x.handshakeFailed.Store(true)
 			}
 		},
-		GotConn: func(info httptrace.GotConnInfo) { x.took(innermost(info.Conn)) },
+		GotConn: func(info httptrace.GotConnInfo) { x.took(info.Conn) },
 		WroteRequest: func(info httptrace.WroteRequestInfo) {
 			x.sent.Store(info.Err == nil)
 			x.wait()
@@ -91,8 +93,11 @@ func (x *Exchange) Heard() {
 	x.silence.Stop()
 }
 
-func (x *Exchange) took(c *endConn) {
-	if c != nil {
+func (x *Exchange) took(conn net.Conn) {
+	if c, ok := conn.(*httpConn); ok {
+		c.expect(x.isHEAD.Load())
+	}
+	if c := innermost(conn); c != nil {
 		x.before.Store(c.written.Load())
 		x.conn.Store(c)
 	}
@@ -107,11 +112,7 @@ func (x *Exchange) Wrote() bool {
 
 // Explain turns an error of this exchange into an *errcode.Error.
 func (x *Exchange) Explain(err error) *errcode.Error {
-	f := failure{err: err, cause: context.Cause(x.Context), host: x.host, proxy: x.proxy, handshake: x.handshakeFailed.Load()}
-	if c := x.conn.Load(); c != nil {
-		f.ended = c.ended.Load()
-	}
-	return f.classify()
+	return failure{err: err, cause: context.Cause(x.Context), host: x.host, proxy: x.proxy, handshake: x.handshakeFailed.Load()}.classify()
 }
 
 // Discard gets rid of an answer that is not wanted. A short body is read, within

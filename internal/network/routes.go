@@ -2,13 +2,13 @@ package network
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
 	"net/url"
 	"sync"
 
+	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -23,6 +23,7 @@ type Routes struct {
 	config Config
 	mu     sync.Mutex
 	routes map[routeKey]*Route
+	turns  turns
 }
 
 // New makes Routes. It fails with an *errcode.Error for a proxy that is none.
@@ -60,6 +61,8 @@ type Route struct {
 	// requests for http URLs itself.
 	Proxy    string
 	forwards bool
+	proxy    *proxyDialer
+	nonces   digest.Cache
 }
 
 // Check refuses proxies and certificates that cannot be used. Its errors are
@@ -163,7 +166,7 @@ func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 		c.closeIdle()
 		clear(c.routes)
 	}
-	t, e := c.config.route(r)
+	t, e := c.config.route(r, &c.turns)
 	if e == nil {
 		c.routes[r] = t
 	}
@@ -178,21 +181,20 @@ func (c *Routes) closeIdle() {
 }
 
 // route makes one.
-func (c Config) route(r routeKey) (*Route, *errcode.Error) {
-	sources, e := c.transport(r, c.HTTP2)
-	if e != nil {
+func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
+	d := httpDialer{dialer: &dialer{config: c}, turns: turns}
+	var e *errcode.Error
+	if d.tls, e = tlsConfig(c.RootCAs, r); e != nil {
+		return nil, e
+	}
+	if d.proxy, e = newProxyDialer(d.dialer, r); e != nil {
 		return nil, e
 	}
 	// HTTP/2 would hide from a connection that the server takes nothing.
-	uploads, e := c.transport(r, false)
-	if e != nil {
-		return nil, e
-	}
-	fresh := uploads.Clone()
-	fresh.MaxIdleConnsPerHost = -1
-	t := &Route{Sources: sources, Uploads: uploads, Fresh: fresh}
-	if proxy, _ := parseProxy(r.proxy); proxy != nil {
-		t.Proxy, t.forwards = proxy.Host, proxy.Scheme != "socks5"
+	t := &Route{Sources: c.transport(d, c.HTTP2), Uploads: c.transport(d, false), Fresh: c.transport(d, false), proxy: d.proxy}
+	t.Fresh.MaxIdleConnsPerHost = -1
+	if d.proxy != nil {
+		t.Proxy, t.forwards = d.proxy.url.Host, d.proxy.forwards()
 	}
 	return t, nil
 }
@@ -202,21 +204,14 @@ func (c Config) route(r routeKey) (*Route, *errcode.Error) {
 const maxIdle = 256
 
 // transport makes one without a time for answers: each request has its own.
-func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Error) {
-	security, e := tlsConfig(c.RootCAs, r)
-	if e != nil {
-		return nil, e
-	}
-	d := &dialer{config: c}
-	proxy, e := newProxyDialer(d, r)
-	if e != nil {
-		return nil, e
+func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
+	if http2 {
+		d.tls = d.tls.Clone()
+		d.tls.NextProtos = []string{"h2", "http/1.1"}
 	}
 	t := &http.Transport{
-		OnProxyConnectResponse: proxyAnswered,
-		DialContext:            d.dial,
-		TLSClientConfig:        security,
-		TLSHandshakeTimeout:    c.TLSTimeout,
+		DialContext:            d.dialPlain,
+		DialTLSContext:         d.dialTLS,
 		ExpectContinueTimeout:  expectTimeout,
 		MaxResponseHeaderBytes: c.MaxHeaderBytes,
 		DisableCompression:     true,
@@ -224,46 +219,22 @@ func (c Config) transport(r routeKey, http2 bool) (*http.Transport, *errcode.Err
 		MaxIdleConns:           maxIdle,
 		MaxIdleConnsPerHost:    c.MaxIdlePerHost,
 		IdleConnTimeout:        c.IdleTimeout,
-		ReadBufferSize:         c.ReadBuffer,
 		Protocols:              new(http.Protocols),
 	}
-	switch {
-	case proxy == nil: // whatever the environment says
-	case proxy.url.Scheme == "socks5":
-		t.DialContext = proxy.tunnel
-	default:
-		// The first hop is always the proxy. Without DialTLSContext, net/http would use the
-		// server's TLS settings for it.
-		t.Proxy, t.DialTLSContext = http.ProxyURL(proxy.url), proxy.open
+	if d.proxy != nil && d.proxy.forwards() {
+		// The dialer opens tunnels and secures the connection to the proxy. Package net/http only has to
+		// know which requests the proxy forwards.
+		forwarder := &url.URL{Scheme: "http", Host: d.proxy.url.Host}
+		t.Proxy = func(r *http.Request) (*url.URL, error) {
+			if locator.SchemeNamed(r.URL.Scheme).TLS {
+				return nil, nil
+			}
+			return forwarder, nil
+		}
 	}
 	t.Protocols.SetHTTP1(true)
 	t.Protocols.SetHTTP2(http2)
-	return t, nil
-}
-
-// proxyAnswered refuses a tunnel that the proxy refuses, without its words.
-func proxyAnswered(_ context.Context, _ *url.URL, _ *http.Request, answer *http.Response) error {
-	switch answer.StatusCode {
-	case http.StatusOK:
-		return nil
-	case http.StatusProxyAuthRequired:
-		return errProxyAuth()
-	}
-	return errcode.Errorf(errcode.Connect, "the proxy answered %d %s",
-		answer.StatusCode, http.StatusText(answer.StatusCode))
-}
-
-// ProxyRefused is the error of an answer that a proxy gives in place of the server.
-func ProxyRefused(answer *http.Response, err error) error {
-	if err != nil || answer.StatusCode != http.StatusProxyAuthRequired {
-		return err
-	}
-	_ = answer.Body.Close()
-	return errProxyAuth()
-}
-
-func errProxyAuth() error {
-	return errcode.Errorf(errcode.ProxyAuth, "the proxy wants another user name and password")
+	return t
 }
 
 // SetUserHeaders sets the user's headers, which take the place of ours. What may

@@ -55,10 +55,7 @@ func TestProxyOf(t *testing.T) {
 func TestIdleConnectionsAreBounded(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
-	transport, e := Config{}.transport(routeKey{}, false)
-	if e != nil {
-		t.Fatal(e)
-	}
+	transport := Config{}.transport(httpDialer{}, false)
 	defer transport.CloseIdleConnections()
 	dials := 0
 	transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {

@@ -2,10 +2,9 @@ package network
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/base64"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -13,6 +12,8 @@ import (
 
 	"golang.org/x/net/proxy"
 
+	"godwit/internal/network/digest"
+	"godwit/internal/network/framing"
 	"godwit/panics"
 	"godwit/transfer/errcode"
 )
@@ -25,7 +26,8 @@ type proxyDialer struct {
 	*dialer
 	url *url.URL
 	// tls is nil unless the proxy is an https:// URL.
-	tls *tls.Config
+	tls    *tls.Config
+	nonces digest.Cache
 }
 
 // newProxyDialer returns the dialer for the proxy of a route, nil if the route has none.
@@ -43,6 +45,18 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 		p.tls.ServerName = u.Hostname()
 	}
 	return p, nil
+}
+
+// forwards reports whether the proxy speaks HTTP, and so takes requests for http:// URLs itself.
+func (p *proxyDialer) forwards() bool { return p.url.Scheme != "socks5" }
+
+// authorize adds the login for the proxy, if there is one, to a request.
+func (p *proxyDialer) authorize(r *http.Request, request digest.Request, login *digest.Login) {
+	if user := p.url.User; user != nil {
+		request.Server, request.User = p.url.Host, user.Username()
+		request.Password, _ = user.Password()
+		r.Header.Set("Proxy-Authorization", login.Credentials(&p.nonces, request))
+	}
 }
 
 // open connects to the proxy itself, as the policy allows. It has the signature of a transport's
@@ -69,24 +83,32 @@ func (p *proxyDialer) open(ctx context.Context, network, _ string) (net.Conn, er
 	return nil, errcode.Errorf(errcode.TLSHandshake, "the TLS handshake with the proxy %s failed", p.url.Host)
 }
 
-// tunnel connects to host:port through the proxy. It has the signature of a transport's hook:
-// net/http would wait for a SOCKS proxy without a timeout.
+// errChallenged says that CONNECT has to be repeated with the answer to a challenge.
+var errChallenged = errors.New("the proxy has sent a challenge")
+
+// tunnel connects to host:port through the proxy.
 func (p *proxyDialer) tunnel(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := p.open(ctx, network, "")
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, p.config.ConnectTimeout)
-	defer cancel()
-	handshake := p.requestTunnel
-	if p.url.Scheme == "socks5" {
-		handshake = p.requestSocks
-	}
-	if err := handshake(ctx, conn, address); err != nil {
+	var login digest.Login
+	for {
+		conn, err := p.open(ctx, network, "")
+		if err != nil {
+			return nil, err
+		}
+		soon, cancel := context.WithTimeout(ctx, p.config.ConnectTimeout)
+		if p.forwards() {
+			err = p.requestTunnel(soon, conn, address, &login)
+		} else {
+			err = p.requestSocks(soon, conn, address)
+		}
+		cancel()
+		if err == nil {
+			return conn, nil
+		}
 		_ = conn.Close()
-		return nil, err
+		if !errors.Is(err, errChallenged) {
+			return nil, err
+		}
 	}
-	return conn, nil
 }
 
 // requestSocks asks a SOCKS5 proxy (RFC 1928) for a connection to host:port.
@@ -108,19 +130,16 @@ func (p *proxyDialer) requestSocks(ctx context.Context, conn net.Conn, address s
 }
 
 // requestTunnel asks an HTTP proxy for a connection to host:port (RFC 9110, section 9.3.6).
-func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address string) error {
+func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address string, login *digest.Login) error {
 	request := &http.Request{
 		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,
 		Header: http.Header{"User-Agent": {p.config.UserAgent}},
 	}
-	if user := p.url.User; user != nil {
-		password, _ := user.Password()
-		request.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
-	}
+	p.authorize(request, digest.Request{Method: http.MethodConnect, Target: address}, login)
 	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = conn.Close() }))
-	status, err := 0, request.Write(conn)
+	status, header, err := 0, http.Header(nil), request.Write(conn)
 	if err == nil {
-		status, err = readTunnelStatus(conn)
+		status, header, err = readTunnelResponse(conn)
 	}
 	switch {
 	case !stop():
@@ -129,8 +148,10 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 		return errcode.Errorf(errcode.Connect, "the proxy %s sent no valid response to CONNECT", p.url.Host)
 	case status/100 == 2:
 		return nil
+	case status == http.StatusProxyAuthRequired && login.Refused(header.Values("Proxy-Authenticate")):
+		return errChallenged
 	case status == http.StatusProxyAuthRequired:
-		return errProxyAuth()
+		return errProxyAuth(header)
 	case status == http.StatusForbidden, status == http.StatusMethodNotAllowed, status == http.StatusNotImplemented:
 		return errcode.Errorf(errcode.Network, "the proxy %s refuses CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
 			p.url.Host, address, status, http.StatusText(status))
@@ -138,24 +159,20 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	return errcode.Errorf(errcode.Connect, "the proxy %s cannot connect to %s (%d %s)", p.url.Host, address, status, http.StatusText(status))
 }
 
-// readTunnelStatus reads the response to CONNECT. It reads byte by byte and nothing beyond the
-// header, because SSH and FTP servers send their greeting at once.
-func readTunnelStatus(r io.Reader) (int, error) {
-	r = io.LimitReader(r, maxTunnelHeader)
-	var header []byte
-	for b := make([]byte, 1); !bytes.HasSuffix(header, []byte("\n\r\n")) && !bytes.HasSuffix(header, []byte("\n\n")); {
-		if _, err := io.ReadFull(r, b); err != nil {
-			return 0, err
-		}
-		header = append(header, b[0])
-		if prefix := []byte("HTTP/"); len(header) == len(prefix) && !bytes.Equal(header, prefix) {
-			break // another protocol: the end of a header may never come
-		}
-	}
-	response, err := http.ReadResponse(bufio.NewReader(bytes.NewReader(header)), &http.Request{Method: http.MethodConnect})
+// readTunnelResponse reads the header of the response to CONNECT. It reads byte by byte and nothing
+// beyond the header, because SSH and FTP servers send their greeting at once.
+func readTunnelResponse(conn io.Reader) (status int, header http.Header, err error) {
+	responses := framing.NewReader(bytewise{conn}, 0, maxTunnelHeader)
+	responses.Expect(true) // as after HEAD, no body is read
+	response, err := http.ReadResponse(bufio.NewReader(responses), &http.Request{Method: http.MethodHead})
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
-	_ = response.Body.Close() // a body is not part of header
-	return response.StatusCode, nil
+	_ = response.Body.Close() // it is empty
+	return response.StatusCode, response.Header, nil
 }
+
+// bytewise reads one byte at a time.
+type bytewise struct{ io.Reader }
+
+func (r bytewise) Read(p []byte) (int, error) { return r.Reader.Read(p[:min(len(p), 1)]) }

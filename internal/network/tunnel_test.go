@@ -56,7 +56,9 @@ func reachAll(t *testing.T, configured, n remote.Network, servers ...string) map
 			t.Fatal(err)
 		}
 		for name, transport := range map[string]*http.Transport{"download": route.Sources, "upload": route.Uploads, "fresh": route.Fresh} {
-			response, err := transport.RoundTrip(&http.Request{URL: u, Header: http.Header{}})
+			x := NewExchange(t.Context(), u.Host, route.Proxy)
+			defer x.Cancel(nil)
+			response, err := route.Send(x, transport, (&http.Request{URL: u, Header: http.Header{}}).WithContext(x.Context), &Auth{})
 			if results[u.Scheme+" "+name] = err; err == nil {
 				_ = response.Body.Close()
 			}
@@ -153,7 +155,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 }
 
 // What follows the header belongs to the server.
-func FuzzReadTunnelStatus(f *testing.F) {
+func FuzzReadTunnelResponse(f *testing.F) {
 	for _, seed := range []string{
 		"HTTP/1.1 200 OK\r\n\r\n220 ready\r\n", "HTTP/1.0 200 Connection established\nVia: x\n\nSSH-2.0-x\r\n",
 		"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n220 ready\r\n", "220 ready\r\n", "HTTP/1.1 200",
@@ -162,11 +164,11 @@ func FuzzReadTunnelStatus(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := bytes.NewReader(data)
-		if _, err := readTunnelStatus(r); err != nil {
+		if _, _, err := readTunnelResponse(r); err != nil {
 			return
 		}
 		rest, _ := io.ReadAll(r)
-		header := strings.ReplaceAll(string(data[:len(data)-len(rest)]), "\r\n", "\n")
+		header := strings.ReplaceAll(string(data[:len(data)-len(rest)]), "\r", "")
 		if strings.Index(header, "\n\n") != len(header)-2 {
 			t.Errorf("%q was read as the header", header)
 		}

@@ -118,7 +118,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 		e.Op = "deliver"
 		return reply{}, e
 	}
-	resp, x, err := w.send(ctx, u, d)
+	resp, x, err := w.send(ctx, u, d, &network.Auth{})
 	if err != nil {
 		return reply{}, undelivered(err, u)
 	}
@@ -163,7 +163,7 @@ func sameReceiver(status int, from, to *url.URL) bool {
 
 var errLongAnswer = errors.New("the answer is longer than is read of it")
 
-func (w *Client) send(ctx context.Context, u *url.URL, d Delivery) (*http.Response, *network.Exchange, error) {
+func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network.Auth) (*http.Response, *network.Exchange, error) {
 	c := w.secure
 	if u.Scheme != "https" {
 		c = w.plain
@@ -188,11 +188,15 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery) (*http.Respon
 		x.Cancel(nil)
 		return nil, nil, err
 	}
-	resp, err := through.Sources.RoundTrip(r)
-	if err = network.ProxyRefused(resp, err); err != nil {
+	resp, err := through.Send(x, through.Sources, r, auth)
+	if err != nil {
 		err = x.Explain(err)
 		x.Cancel(nil)
 		return nil, nil, err
+	}
+	if x.Response = resp; auth.Repeat {
+		x.Discard()
+		return w.send(ctx, u, d, auth)
 	}
 	return resp, x, nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
 )
 
@@ -39,6 +40,9 @@ func Refusal(status int, h http.Header, now time.Time) *errcode.Error {
 	e := &errcode.Error{Code: errcode.Status, Status: status, Message: StatusText(status)}
 	if status == http.StatusAccepted {
 		e.Message = "the server answered 202 Accepted: it is still preparing the content"
+	}
+	if what := digest.Unsupported(h.Values("Www-Authenticate")); status == http.StatusUnauthorized && what != "" {
+		e.Message += ": it requires authentication with " + what + ", which godwit does not support"
 	}
 	if Temporary(status) {
 		e.Code, e.RetryAfter = errcode.StatusRetry, RetryAfter(h, now, maxRetryAfter)

@@ -64,7 +64,11 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 	}
 	sent, target := false, first
 	for redirects := 0; ; redirects++ {
-		r, f := c.once(ctx, d, m, home, target)
+		var auth network.Auth
+		r, f := c.once(ctx, d, m, home, target, &auth)
+		for f == nil && auth.Repeat { // a refused request was not carried out
+			r, f = c.once(ctx, d, m, home, target, &auth)
+		}
 		if f != nil {
 			f.Sent = f.Sent || sent
 			return nil, f
@@ -129,7 +133,7 @@ func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
 }
 
 // once makes one request, without following anything.
-func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *url.URL) (*Reply, *Failure) {
+func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *url.URL, auth *network.Auth) (*Reply, *Failure) {
 	through, err := c.routes.Reach(d.Network, target)
 	if err != nil {
 		return nil, &Failure{Err: SendError(network.OpenError(err, target), target)}
@@ -150,9 +154,9 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 	if m.Fresh {
 		transport = through.Fresh
 	}
-	resp, err := transport.RoundTrip(request)
+	resp, err := through.Send(x, transport, request, auth)
 	x.Heard()
-	if err = network.ProxyRefused(resp, err); err != nil {
+	if err != nil {
 		f := s.failed(x, err, target)
 		f.Unknown = f.Unknown && f.Err.Code != errcode.ProxyAuth
 		return nil, f

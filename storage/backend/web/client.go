@@ -145,7 +145,6 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 				"the server redirected more than %d times", max(c.config.MaxRedirects, 0)), h.url)
 		}
 		h.linked = cmp.Or(linkedChecksum(x.Response.Header), h.linked)
-		h.cookies.SetCookies(h.url, x.Response.Cookies())
 		next, e := h.next(status, x.Response.Header["Location"])
 		if e != nil {
 			e.Status = status
@@ -155,8 +154,23 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send makes one request. Its error may be any.
+// send makes the request of a hop, and repeats it to answer challenges. Its error may be any.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
+	var auth network.Auth
+	for {
+		x, err := c.sendOnce(ctx, req, h, &auth)
+		if err != nil {
+			return nil, err
+		}
+		h.cookies.SetCookies(h.url, x.Response.Cookies())
+		if !auth.Repeat {
+			return x, nil
+		}
+		x.Discard()
+	}
+}
+
+func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, auth *network.Auth) (*network.Exchange, error) {
 	through, err := c.routes.Reach(req.Network, h.url)
 	if err != nil {
 		return nil, err
@@ -179,9 +193,9 @@ func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*netwo
 		through.SetHost(r, req.Headers)
 	}
 	patience := time.AfterFunc(c.patience(req), func() { x.Cancel(network.ErrNoAnswer) })
-	resp, err := through.Sources.RoundTrip(r)
+	resp, err := through.Send(x, through.Sources, r, auth)
 	patience.Stop()
-	if err = network.ProxyRefused(resp, err); err != nil {
+	if err != nil {
 		err = x.Explain(err)
 		x.Cancel(nil)
 		return nil, err

@@ -105,7 +105,10 @@ func TestOurOwnSlownessIsNotAnError(t *testing.T) {
 func TestHeaderMustComeInTime(t *testing.T) {
 	for name, serve := range map[string]func(net.Conn, *http.Request){
 		"silence": func(far net.Conn, _ *http.Request) { _, _ = io.Copy(io.Discard, far) },
-		"drip":    func(far net.Conn, _ *http.Request) { webtest.Trickle(far, 1000, 10*time.Second) },
+		"drip": func(far net.Conn, _ *http.Request) {
+			_, _ = io.WriteString(far, "HTTP/1.1 200 ")
+			webtest.Trickle(far, 1000, 10*time.Second)
+		},
 		"slow informational": func(far net.Conn, _ *http.Request) {
 			for {
 				time.Sleep(50 * time.Second)

@@ -1,0 +1,99 @@
+// Package digest implements HTTP Digest authentication (RFC 7616) for servers and proxies.
+//
+// A login is sent as Basic until the server asks for Digest. From then on a [Cache] has the server's
+// nonce, so that further requests need no second round trip and do not expose the password.
+package digest
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"slices"
+	"sync"
+)
+
+const (
+	// maxCached is how many logins a Cache remembers.
+	maxCached = 1024
+	// maxRepeats is how often one request is repeated for a server that calls each nonce stale.
+	maxRepeats = 4
+)
+
+// Request describes a request and its login.
+type Request struct {
+	// Server identifies the server or proxy.
+	Server         string
+	User, Password string
+	// Target is the path with the query, or host:port for CONNECT.
+	Method, Target string
+	HasBody        bool
+}
+
+// Cache has the last nonce of each server and user. It holds no password. The zero value is ready, and
+// safe for concurrent use.
+type Cache struct {
+	mu     sync.Mutex
+	nonces map[[2]string]*nonce
+}
+
+func (c *Cache) get(r Request) *nonce {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nonces[[2]string{r.Server, r.User}]
+}
+
+func (c *Cache) put(r Request, n *nonce) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.nonces == nil || len(c.nonces) >= maxCached {
+		c.nonces = map[[2]string]*nonce{}
+	}
+	c.nonces[[2]string{r.Server, r.User}] = n
+}
+
+// Login authenticates one request and its repetitions. The zero value is ready.
+type Login struct {
+	cache   *Cache
+	request Request
+	// nonce is nil for Basic.
+	nonce   *nonce
+	repeats int
+	// answered: a nonce from a response to this very request was used.
+	answered bool
+}
+
+// Credentials returns the value of Authorization or Proxy-Authorization for the next attempt.
+func (l *Login) Credentials(cache *Cache, r Request) string {
+	if l.cache, l.request = cache, r; l.repeats == 0 {
+		l.nonce = cache.get(r)
+	}
+	if l.nonce == nil {
+		return "Basic " + base64.StdEncoding.EncodeToString([]byte(r.User+":"+r.Password))
+	}
+	return l.nonce.respond(r, rand.Text())
+}
+
+// Refused takes the values of WWW-Authenticate or Proxy-Authenticate from a refusal, and reports
+// whether another attempt may succeed. A wrong password is not tried again.
+func (l *Login) Refused(values []string) (repeat bool) {
+	if l.cache == nil || l.repeats == maxRepeats {
+		return false
+	}
+	challenges := parseChallenges(values)
+	var best *nonce
+	for _, c := range challenges {
+		if n, ok := c.nonce(l.request.HasBody); ok && (best == nil || n.strength > best.strength) {
+			best = n
+		}
+	}
+	if best != nil {
+		repeat = !l.answered || best.has("stale")
+	} else { // another path of the server may want Basic
+		repeat = l.nonce != nil && l.repeats == 0 && slices.ContainsFunc(challenges, func(c challenge) bool { return c.scheme == "basic" })
+	}
+	if repeat {
+		l.nonce, l.answered = best, best != nil
+		l.repeats++
+		l.cache.put(l.request, best)
+	}
+	return repeat
+}

@@ -1,0 +1,172 @@
+package framing
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+)
+
+// responseHeader is a status line with its fields.
+type responseHeader struct {
+	status int
+	http10 bool
+	// length is -1 without a Content-Length.
+	length  int64
+	chunked bool
+	// fields are all fields that do not concern the framing.
+	fields []field
+}
+
+type field struct{ name, value string }
+
+// parseHeader parses lines that end with a bare line feed.
+func parseHeader(lines []byte) (responseHeader, error) {
+	if bytes.IndexByte(lines, 0) >= 0 {
+		return responseHeader{}, invalid("its header contains a zero byte")
+	}
+	statusLine, rest, _ := strings.Cut(string(lines), "\n")
+	h := responseHeader{length: -1}
+	if err := h.parseStatus(statusLine); err != nil {
+		return h, err
+	}
+	fields, err := parseFields(rest)
+	if err != nil {
+		return h, err
+	}
+	var lengths []string
+	h.fields = fields[:0]
+	for _, f := range fields {
+		switch {
+		case strings.EqualFold(f.name, "Content-Length"):
+			lengths = append(lengths, strings.Split(f.value, ",")...)
+		case strings.EqualFold(f.name, "Transfer-Encoding"):
+			if err := h.parseCodings(f.value); err != nil {
+				return h, err
+			}
+		case strings.EqualFold(f.name, "Trailer"), !httpguts.ValidHeaderFieldName(f.name):
+		default:
+			h.fields = append(h.fields, f)
+		}
+	}
+	if h.chunked { // takes precedence (RFC 9112, section 6.3)
+		return h, nil
+	}
+	return h, h.parseLengths(lengths)
+}
+
+func (h *responseHeader) parseStatus(line string) error {
+	version, rest := line, ""
+	if i := strings.IndexAny(line, " \t"); i >= 0 {
+		version, rest = strings.ToUpper(line[:i]), strings.TrimLeft(line[i:], " \t")
+	}
+	code := rest[:len(rest)-len(strings.TrimLeft(rest, "0123456789"))]
+	if len(code) != 3 || code[0] == '0' {
+		return invalid("its status line has no status code of three digits")
+	}
+	h.status, _ = strconv.Atoi(code) // three digits
+	// Gateways pass on the version of the server behind them, and early servers sent none.
+	number, versioned := strings.CutPrefix(version, "HTTP/")
+	if version != "HTTP" && (!versioned || len(number) > len("1.1") || strings.Trim(number, ".0123456789") != "") {
+		return invalid("its status line has an unknown HTTP version")
+	}
+	h.http10 = number == "1.0" || number == "0.9" || !versioned
+	return nil
+}
+
+// parseFields joins folded lines, and replaces control characters in values with spaces.
+func parseFields(lines string) ([]field, error) {
+	fields := make([]field, 0, strings.Count(lines, "\n"))
+	for lines != "" {
+		end := strings.IndexByte(lines, '\n') + 1
+		for end < len(lines) && (lines[end] == ' ' || lines[end] == '\t') {
+			end += strings.IndexByte(lines[end:], '\n') + 1
+		}
+		name, value, found := strings.Cut(lines[:end-1], ":")
+		lines, name = lines[end:], strings.Trim(name, " \t")
+		switch {
+		case !found && name == "":
+			continue
+		case !found:
+			return nil, invalid("a line of its header has no colon")
+		case strings.ContainsFunc(name, isControl):
+			return nil, invalid("the name of a header field contains a control character")
+		case strings.ContainsFunc(value, isControl):
+			value = withoutControls(value)
+		}
+		fields = append(fields, field{name, strings.Trim(value, " \t")})
+	}
+	return fields, nil
+}
+
+func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
+
+// withoutControls replaces each control character, and each fold with its indentation, by a space.
+// Bytes that are not UTF-8 are kept.
+func withoutControls(value string) string {
+	out := make([]byte, 0, len(value))
+	for line := range strings.SplitSeq(value, "\n") {
+		out = append(append(out, ' '), strings.Trim(line, " \t")...)
+	}
+	for i, b := range out {
+		if isControl(rune(b)) {
+			out[i] = ' '
+		}
+	}
+	return string(out)
+}
+
+// parseCodings accepts "chunked" any number of times: a gateway copies the field and adds its own, but
+// frames the body once.
+func (h *responseHeader) parseCodings(value string) error {
+	for coding := range strings.SplitSeq(strings.ToLower(value), ",") {
+		switch coding = strings.Trim(coding, " \t"); {
+		case coding == "chunked":
+			h.chunked = true
+		case coding == "", coding == "identity":
+		case slices.Contains([]string{"gzip", "x-gzip", "deflate", "compress", "br", "zstd"}, coding):
+			return invalid("it has the Transfer-Encoding %s, which was not requested", coding)
+		default:
+			return invalid("it has an unknown Transfer-Encoding")
+		}
+	}
+	return nil
+}
+
+// parseLengths accepts a repeated length (RFC 9110, section 8.6).
+func (h *responseHeader) parseLengths(values []string) error {
+	for _, value := range values {
+		n, err := strconv.ParseUint(strings.Trim(value, " \t"), 10, 63)
+		switch {
+		case err != nil:
+			return invalid("its Content-Length is not a decimal number below 2^63")
+		case h.length >= 0 && h.length != int64(n):
+			return invalid("it has two different values for Content-Length, %d and %d", h.length, n)
+		}
+		h.length = int64(n)
+	}
+	return nil
+}
+
+// appendTo appends the strict form of the header, without the reason phrase.
+func (h *responseHeader) appendTo(out []byte) []byte {
+	version := "HTTP/1.1 "
+	if h.http10 && !h.chunked { // net/http would take the chunks of HTTP/1.0 for content
+		version = "HTTP/1.0 "
+	}
+	out = append(strconv.AppendInt(append(out, version...), int64(h.status), 10), " \r\n"...)
+	for _, f := range h.fields {
+		out = append(append(append(append(out, f.name...), ": "...), f.value...), "\r\n"...)
+	}
+	switch {
+	case h.chunked && h.http10:
+		out = append(out, "Transfer-Encoding: chunked\r\nConnection: close\r\n"...)
+	case h.chunked:
+		out = append(out, "Transfer-Encoding: chunked\r\n"...)
+	case h.length >= 0:
+		out = append(strconv.AppendInt(append(out, "Content-Length: "...), h.length, 10), "\r\n"...)
+	}
+	return append(out, "\r\n"...)
+}

@@ -1,0 +1,228 @@
+// Package framing rewrites HTTP/1 responses into the strict form that net/http accepts.
+//
+// Gateways repeat Transfer-Encoding and Content-Length, and small servers end lines without a
+// carriage return. Package net/http refuses such responses, because it shares its parser with a
+// server, which has to fear request smuggling. A [Reader] accepts a response if it has only one
+// possible meaning, and otherwise fails with an error that says what is wrong. Errors never quote the
+// response.
+package framing
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/dustin/go-humanize"
+)
+
+// maxChunkLine is the length limit in bytes for the line that starts a chunk.
+const maxChunkLine = 4 << 10
+
+// Error says why a response is not valid HTTP.
+type Error struct{ Reason string }
+
+// Error implements the error interface.
+func (e *Error) Error() string { return "invalid HTTP response: " + e.Reason }
+
+func invalid(format string, args ...any) error { return &Error{fmt.Sprintf(format, args...)} }
+
+// part is a part of a response.
+type part int
+
+const (
+	header part = iota
+	firstChunk
+	nextChunk
+)
+
+// Reader reads the responses on one connection. It drops chunk extensions and trailers.
+type Reader struct {
+	in        *bufio.Reader
+	maxHeader int
+	toHEAD    atomic.Bool
+
+	// Read delivers rewritten, then left bytes of the input unchanged, and continues with next.
+	rewritten []byte
+	left      int64
+	next      part
+	// informational: the last header had a status 1xx, so that the response is still to come.
+	informational bool
+	// buffer is the reused memory of rewritten.
+	buffer []byte
+	err    error
+}
+
+// NewReader returns a Reader with a buffer of bufferSize bytes, which larger reads bypass. A header
+// may have maxHeader bytes.
+func NewReader(conn io.Reader, bufferSize, maxHeader int) *Reader {
+	return &Reader{in: bufio.NewReaderSize(conn, bufferSize), maxHeader: maxHeader}
+}
+
+// Expect announces a request. A response to HEAD has no body, whatever its header says. Expect may be
+// called during a Read.
+func (r *Reader) Expect(isHEAD bool) { r.toHEAD.Store(isHEAD) }
+
+// Complete reports whether the last Read has reached the end of a response.
+func (r *Reader) Complete() bool {
+	return len(r.rewritten) == 0 && r.left == 0 && r.next == header && !r.informational
+}
+
+// Read implements io.Reader. It returns an *[Error] for an invalid response, and never completes a
+// response that was cut off.
+func (r *Reader) Read(p []byte) (int, error) {
+	if len(r.rewritten) == 0 && r.left == 0 && r.err == nil {
+		if r.next == header {
+			r.err = r.readHeader()
+		} else {
+			r.err = r.readChunkStart()
+		}
+	}
+	switch {
+	case r.err != nil:
+		return 0, r.err
+	case len(r.rewritten) > 0:
+		n := copy(p, r.rewritten)
+		r.rewritten = r.rewritten[n:]
+		return n, nil
+	}
+	n, err := r.in.Read(p[:min(int64(len(p)), r.left)])
+	r.left -= int64(n)
+	return n, err
+}
+
+func (r *Reader) readHeader() error {
+	if err := r.checkStart(); err != nil {
+		return err
+	}
+	lines, err := r.readLines("header")
+	if err != nil {
+		return err
+	}
+	h, err := parseHeader(lines)
+	if err != nil {
+		return err
+	}
+	r.emit(h.appendTo(r.buffer[:0]))
+	r.informational = h.status/100 == 1 && h.status != 101
+	switch {
+	case r.informational, r.toHEAD.Load(), h.status == 204, h.status == 304:
+	case h.chunked:
+		r.next = firstChunk
+	case h.length >= 0:
+		r.left = h.length
+	default:
+		r.left = math.MaxInt64 // until the connection ends
+	}
+	return nil
+}
+
+// checkStart fails at the first byte that belongs to another protocol, whose server may never send
+// an empty line.
+func (r *Reader) checkStart() error {
+	const start = "HTTP"
+	for n := 1; n <= len(start); n++ {
+		got, err := r.in.Peek(n)
+		switch {
+		case err != nil && n == 1:
+			return err
+		case err != nil:
+			return unexpected(err)
+		case !bytes.EqualFold(got, []byte(start[:n])):
+			return invalid("it does not start with a status line; the port may belong to another protocol, or to HTTP/0.9")
+		}
+	}
+	return nil
+}
+
+// readLines reads up to an empty line, and returns the lines before it, each with a bare line feed.
+func (r *Reader) readLines(what string) ([]byte, error) {
+	lines := make([]byte, 0, min(r.in.Buffered(), 1<<10))
+	for total := 0; ; {
+		line, size, err := r.readLine(r.maxHeader - total)
+		switch {
+		case errors.Is(err, bufio.ErrTooLong):
+			return nil, invalid("its %s is larger than the limit of %s", what, humanize.IBytes(uint64(r.maxHeader)))
+		case err != nil:
+			return nil, err
+		case len(line) == 0:
+			return lines, nil
+		}
+		total += size
+		lines = append(append(lines, line...), '\n')
+	}
+}
+
+// readLine returns a line without its end, and its size with the end. The line is valid until the next
+// read. The error is bufio.ErrTooLong if the size would exceed limit.
+func (r *Reader) readLine(limit int) (line []byte, size int, err error) {
+	line, err = r.in.ReadSlice('\n')
+	if errors.Is(err, bufio.ErrBufferFull) {
+		line = bytes.Clone(line)
+	}
+	for errors.Is(err, bufio.ErrBufferFull) && len(line) <= limit {
+		var more []byte
+		more, err = r.in.ReadSlice('\n')
+		line = append(line, more...)
+	}
+	switch {
+	case len(line) > limit:
+		return nil, 0, bufio.ErrTooLong
+	case err != nil:
+		return nil, 0, unexpected(err)
+	}
+	return bytes.TrimRight(line, "\r\n"), len(line), nil
+}
+
+// readChunkStart reads the end of the previous chunk and the size of the next. After the last chunk
+// it reads the trailer.
+func (r *Reader) readChunkStart() error {
+	out := r.buffer[:0]
+	if r.next == nextChunk {
+		line, _, err := r.readLine(len("\r\n"))
+		if len(line) > 0 || errors.Is(err, bufio.ErrTooLong) {
+			return invalid("a chunk is longer than its declared size")
+		} else if err != nil {
+			return err
+		}
+		out = append(out, "\r\n"...)
+	}
+	line, _, err := r.readLine(maxChunkLine)
+	if errors.Is(err, bufio.ErrTooLong) {
+		return invalid("the line that starts a chunk is longer than the limit of %s", humanize.IBytes(maxChunkLine))
+	} else if err != nil {
+		return err
+	}
+	digits, _, _ := bytes.Cut(line, []byte(";"))
+	size, err := strconv.ParseUint(string(bytes.Trim(digits, " \t")), 16, 63)
+	if err != nil {
+		return invalid("the size of a chunk is not a hexadecimal number below 2^63")
+	}
+	out = append(strconv.AppendUint(out, size, 16), "\r\n"...)
+	if r.left, r.next = int64(size), nextChunk; size == 0 {
+		if _, err := r.readLines("trailer"); err != nil {
+			return err
+		}
+		out, r.next = append(out, "\r\n"...), header
+	}
+	r.emit(out)
+	return nil
+}
+
+// emit sets the bytes that Read delivers next. Their memory is reused unless it is unusually large.
+func (r *Reader) emit(out []byte) {
+	if r.rewritten = out; cap(out) <= maxChunkLine {
+		r.buffer = out
+	}
+}
+
+func unexpected(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package network
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http/httptrace"
+
+	"godwit/internal/network/framing"
+)
+
+// httpDialer opens the connections of an [net/http.Transport]. It does the TLS handshake itself, so
+// that responses pass through a [framing.Reader].
+type httpDialer struct {
+	*dialer
+	// proxy is nil for direct connections.
+	proxy *proxyDialer
+	tls   *tls.Config
+	turns *turns
+}
+
+// dialPlain connects for an http:// URL: to its server, or to the proxy that forwards the requests.
+func (d *httpDialer) dialPlain(ctx context.Context, network, address string) (net.Conn, error) {
+	connect := d.reach
+	if d.proxy != nil && d.proxy.forwards() {
+		connect = d.proxy.open
+	}
+	place := d.turns.join(ctx, address)
+	conn, err := connect(ctx, network, address)
+	if err != nil {
+		place.leave()
+		return nil, err
+	}
+	return d.wrap(conn, place), nil
+}
+
+// dialTLS connects to the server of an https:// URL.
+func (d *httpDialer) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
+	place := d.turns.join(ctx, address)
+	conn, err := d.secure(ctx, network, address)
+	switch {
+	case err != nil:
+		place.leave()
+		return nil, err
+	case conn.ConnectionState().NegotiatedProtocol == "h2":
+		place.leave()
+		return conn, nil
+	}
+	return d.wrap(conn, place), nil
+}
+
+func (d *httpDialer) reach(ctx context.Context, network, address string) (net.Conn, error) {
+	if d.proxy != nil {
+		return d.proxy.tunnel(ctx, network, address)
+	}
+	return d.dial(ctx, network, address)
+}
+
+func (d *httpDialer) secure(ctx context.Context, network, address string) (*tls.Conn, error) {
+	conn, err := d.reach(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	config := d.tls.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(address) // reach has accepted the address
+	ctx, cancel := context.WithTimeout(ctx, d.config.TLSTimeout)
+	defer cancel()
+	secured := tls.Client(conn, config)
+	if err = secured.HandshakeContext(ctx); err == nil {
+		return secured, nil
+	}
+	_ = conn.Close()
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.TLSHandshakeDone != nil {
+		trace.TLSHandshakeDone(tls.ConnectionState{}, err)
+	}
+	return nil, err
+}
+
+func (d *httpDialer) wrap(conn net.Conn, place *place) *httpConn {
+	c := &httpConn{Conn: conn, place: place, responses: framing.NewReader(conn, d.config.ReadBuffer, int(d.config.MaxHeaderBytes))}
+	place.connected(c)
+	return c
+}
+
+// httpConn is a connection for HTTP/1.
+type httpConn struct {
+	net.Conn
+	responses *framing.Reader
+	place     *place
+}
+
+// expect announces a request.
+func (c *httpConn) expect(isHEAD bool) {
+	c.responses.Expect(isHEAD)
+	c.place.requested()
+}
+
+// Read implements io.Reader.
+func (c *httpConn) Read(p []byte) (int, error) {
+	n, err := c.responses.Read(p)
+	if n > 0 {
+		c.place.received(c.responses.Complete())
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (c *httpConn) Close() error {
+	c.place.leave()
+	return c.Conn.Close()
+}

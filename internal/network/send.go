@@ -1,0 +1,57 @@
+package network
+
+import (
+	"net/http"
+
+	"godwit/internal/network/digest"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Auth is the state of authentication, at the server and at a proxy, for one request and its
+// repetitions. The zero value is ready.
+type Auth struct {
+	server, proxy digest.Login
+	// Repeat reports that the last response is a challenge that the same request, sent again with this
+	// Auth, will answer.
+	Repeat bool
+}
+
+// Send makes the request of an exchange with a transport of the route. A Basic login in the request
+// is sent as Digest to a server that asks for that. A proxy's refusal of its login is an error.
+func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, auth *Auth) (*http.Response, error) {
+	login := digest.Request{Method: r.Method, Target: r.URL.EscapedPath(), HasBody: r.ContentLength != 0}
+	if r.URL.RawQuery != "" || r.URL.ForceQuery {
+		login.Target += "?" + r.URL.RawQuery
+	}
+	if user, password, ok := r.BasicAuth(); ok {
+		login.Server, login.User, login.Password = r.URL.Scheme+"://"+r.URL.Host, user, password
+		r.Header.Set("Authorization", auth.server.Credentials(&t.nonces, login))
+	}
+	if t.forwards && !locator.SchemeNamed(r.URL.Scheme).TLS {
+		t.proxy.authorize(r, login, &auth.proxy)
+	}
+	x.isHEAD.Store(r.Method == http.MethodHead)
+	auth.Repeat = false
+	response, err := transport.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	switch response.StatusCode {
+	case http.StatusUnauthorized:
+		auth.Repeat = auth.server.Refused(response.Header.Values("Www-Authenticate"))
+	case http.StatusProxyAuthRequired:
+		if auth.Repeat = auth.proxy.Refused(response.Header.Values("Proxy-Authenticate")); !auth.Repeat {
+			_ = response.Body.Close()
+			return nil, errProxyAuth(response.Header)
+		}
+	}
+	return response, nil
+}
+
+func errProxyAuth(h http.Header) error {
+	if what := digest.Unsupported(h.Values("Proxy-Authenticate")); what != "" {
+		return errcode.Errorf(errcode.ProxyAuth, "the proxy requires authentication with %s, which godwit does not support", what)
+	}
+	return errcode.Errorf(errcode.ProxyAuth, "the proxy wants another user name and password")
+}

@@ -1,0 +1,138 @@
+package network
+
+import (
+	"context"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"godwit/panics"
+)
+
+const (
+	// turnPatience is how long a new connection waits for its first response before idle connections
+	// to the same server are closed.
+	turnPatience = 500 * time.Millisecond
+	// turnInterval is the time between two checks, and how long a connection must have been idle.
+	turnInterval = 50 * time.Millisecond
+)
+
+// turns keeps idle connections from blocking other connections. Small servers serve one connection, or
+// a few, until the client closes it, and leave the others in the queue of their socket. The zero value
+// is ready.
+type turns struct {
+	mu      sync.Mutex // guards all queues and places
+	servers map[string]*queue
+}
+
+// queue has the connections to one address.
+type queue struct {
+	address string
+	places  map[*place]struct{}
+	// check is nil unless a check is scheduled.
+	check *time.Timer
+}
+
+// place is the state of a connection, from the start of its dial.
+type place struct {
+	turns *turns
+	queue *queue
+	// check is turns.check for the queue, guarded against panics.
+	check func()
+	conn  io.Closer
+	// served: the server has sent something.
+	served atomic.Bool
+	// idle: the connection is open and has no request. Since is when that last changed.
+	idle  bool
+	since time.Time
+}
+
+// join adds a connection that is being opened.
+func (t *turns) join(ctx context.Context, address string) *place {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	q := t.servers[address]
+	if q == nil {
+		if t.servers == nil {
+			t.servers = map[string]*queue{}
+		}
+		q = &queue{address: address, places: map[*place]struct{}{}}
+		t.servers[address] = q
+	}
+	p := &place{turns: t, queue: q, since: time.Now(), check: panics.Guard(ctx, func() { t.check(q) })}
+	q.places[p] = struct{}{}
+	p.scheduleCheck()
+	return p
+}
+
+// check closes the idle connections of a queue if a new connection has waited too long.
+func (t *turns) check(q *queue) {
+	t.mu.Lock()
+	q.check = nil
+	var idle []io.Closer
+	blocked := false
+	for p := range q.places {
+		switch age := time.Since(p.since); {
+		case p.idle && age >= turnInterval:
+			idle = append(idle, p.conn)
+		case !p.idle && !p.served.Load():
+			blocked = blocked || age >= turnPatience
+			p.scheduleCheck()
+		}
+	}
+	t.mu.Unlock()
+	if !blocked {
+		return
+	}
+	for _, conn := range idle {
+		_ = conn.Close() // net/http notices, and drops the connection
+	}
+}
+
+// scheduleCheck must be called with the mutex held.
+func (p *place) scheduleCheck() {
+	if q := p.queue; q.check == nil && len(q.places) > 1 {
+		q.check = time.AfterFunc(turnInterval, p.check)
+	}
+}
+
+func (p *place) connected(conn io.Closer) {
+	p.turns.mu.Lock()
+	defer p.turns.mu.Unlock()
+	p.conn, p.idle, p.since = conn, true, time.Now()
+}
+
+func (p *place) requested() {
+	p.turns.mu.Lock()
+	defer p.turns.mu.Unlock()
+	p.idle, p.since = false, time.Now()
+	if !p.served.Load() {
+		p.scheduleCheck()
+	}
+}
+
+// received notes bytes of a response, which may be complete with them.
+func (p *place) received(complete bool) {
+	p.served.Store(true)
+	if complete {
+		p.turns.mu.Lock()
+		defer p.turns.mu.Unlock()
+		p.idle, p.since = true, time.Now()
+	}
+}
+
+// leave removes a connection. It may be called repeatedly.
+func (p *place) leave() {
+	p.turns.mu.Lock()
+	defer p.turns.mu.Unlock()
+	q := p.queue
+	delete(q.places, p)
+	if len(q.places) > 0 || p.turns.servers[q.address] != q {
+		return
+	}
+	delete(p.turns.servers, q.address)
+	if q.check != nil {
+		q.check.Stop()
+	}
+}

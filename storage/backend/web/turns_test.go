@@ -1,0 +1,81 @@
+package web
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"godwit/internal/network"
+)
+
+// smallServer returns a client for a server that serves a number of connections at a time, each until
+// the client closes it. The counter has the connections that were opened.
+func smallServer(t *testing.T, workers int, delay time.Duration) (*Client, *atomic.Int32) {
+	t.Helper()
+	busy, opened := make(chan struct{}, workers), new(atomic.Int32)
+	serve := func(conn net.Conn) {
+		defer conn.Close()
+		busy <- struct{}{}
+		defer func() { <-busy }()
+		for in := bufio.NewReader(conn); ; {
+			if _, err := http.ReadRequest(in); err != nil {
+				return
+			}
+			time.Sleep(delay)
+			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")
+		}
+	}
+	return newClient(t, nil, func(c *network.Config) {
+		c.Dial = func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			opened.Add(1)
+			go serve(server)
+			return client, nil
+		}
+	}), opened
+}
+
+func fetchAtOnce(t *testing.T, c *Client, n int) {
+	t.Helper()
+	var all sync.WaitGroup
+	for range n {
+		all.Go(func() {
+			if _, data, err := fetch(t, c, first("http://127.0.0.1/f")); err != nil || string(data) != "ok" {
+				t.Errorf("%q, %v", data, err)
+			}
+		})
+	}
+	all.Wait()
+}
+
+func TestIdleConnectionsDoNotBlockASmallServer(t *testing.T) {
+	for _, workers := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			c, _ := smallServer(t, workers, 10*time.Millisecond)
+			start := time.Now()
+			if fetchAtOnce(t, c, 8); time.Since(start) > 2*time.Second {
+				t.Errorf("%d workers: %v", workers, time.Since(start))
+			}
+		})
+	}
+}
+
+func TestSlowServerKeepsItsConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, opened := smallServer(t, 8, 3*time.Second)
+		for _, n := range []int{8, 1, 8} {
+			fetchAtOnce(t, c, n)
+			time.Sleep(time.Second)
+		}
+		if opened.Load() != 8 {
+			t.Errorf("%d connections", opened.Load())
+		}
+	})
+}

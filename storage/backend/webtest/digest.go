@@ -1,0 +1,36 @@
+package webtest
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+)
+
+var digestParam = regexp.MustCompile(`(\w+)=(?:"([^"]*)"|([^\s,]+))`)
+
+// DigestLogin passes on the requests that authenticate with Digest and SHA-256, and refuses all others.
+// With asProxy it asks as a proxy does.
+func DigestLogin(user, password string, asProxy bool, next http.Handler) http.Handler {
+	ask, answer, status := "WWW-Authenticate", "Authorization", http.StatusUnauthorized
+	if asProxy {
+		ask, answer, status = "Proxy-Authenticate", "Proxy-Authorization", http.StatusProxyAuthRequired
+	}
+	sum := func(parts ...string) string {
+		return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(parts, ":"))))
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		sent := map[string]string{}
+		for _, m := range digestParam.FindAllStringSubmatch(r.Header.Get(answer), -1) {
+			sent[m[1]] = m[2] + m[3]
+		}
+		want := sum(sum(user, "test", password), "n1", sent["nc"], sent["cnonce"], "auth", sum(r.Method, sent["uri"]))
+		if sent["response"] == want && strings.HasSuffix(r.RequestURI, sent["uri"]) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set(ask, `Digest realm="test", nonce="n1", qop="auth", algorithm=SHA-256`)
+		w.WriteHeader(status)
+	})
+}
