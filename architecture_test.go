@@ -166,7 +166,6 @@ var owners = map[string][]string{
 	"github.com/standard-webhooks":        {"internal/webhook"},
 	"github.com/dunglas/httpsfv":          {"storage/backend/upload"},
 	"github.com/chromedp":                 {}, // of tests alone
-	"github.com/jlaffaye/ftp":             {"storage/backend/ftp"},
 	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
 	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
 	"github.com/aws":                      {"storage/s3"},

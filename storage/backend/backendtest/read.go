@@ -138,13 +138,16 @@ func (p Place) testCutReads(t *testing.T) {
 	const name, size = "cut/read", 400_000
 	want := noise(5, size)
 	p.Files.Put(t, name, want, longAgo)
-	info, random, failures := p.stat(t, name), rand.New(rand.NewPCG(1, 1)), 0
+	info, random, cuts := p.stat(t, name), rand.New(rand.NewPCG(1, 1)), 0
 	for n := range cutCases {
 		offset := random.Int64N(size) * int64(n%2)
 		budget := []int64{random.Int64N(600), random.Int64N(size - offset), size - offset - 1, size - offset + random.Int64N(600)}[n/2%4]
 		p.Relay.CutAfter(budget)
 		_, got, err := p.read(t, p.rangeOf(name, info, offset, size-offset))
-		p.Relay.CutAfter(-1)
+		// A backend may overcome even a cut in the content, if it has not seen the response yet.
+		if p.Relay.disarm() && budget > size/10 {
+			cuts++
+		}
 		if !bytes.HasPrefix(want[offset:], got) {
 			t.Fatalf("cut after %d bytes: the %d bytes at %d are wrong", budget, len(got), offset)
 		}
@@ -154,7 +157,6 @@ func (p Place) testCutReads(t *testing.T) {
 		if err == nil {
 			continue
 		}
-		failures++
 		if e := coded(t, err); isMissing(e) || e.Code == errcode.SourceChanged {
 			t.Errorf("cut after %d bytes is reported as %v", budget, e)
 		}
@@ -163,7 +165,7 @@ func (p Place) testCutReads(t *testing.T) {
 			t.Fatalf("cut after %d bytes: resuming at %d gives %d bytes, %v", budget, offset, len(got), err)
 		}
 	}
-	if failures == 0 {
-		t.Error("no read failed: the backend does not connect through the relay")
+	if cuts == 0 {
+		t.Error("no content was cut: the backend does not connect through the relay")
 	}
 }

@@ -125,6 +125,14 @@ func (r *Relay) pass(to, from net.Conn) {
 	}
 }
 
+// disarm withdraws the cut of CutAfter, and reports whether it has happened.
+func (r *Relay) disarm() (cut bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	cut, r.budget = r.budget < 0, -1
+	return cut
+}
+
 // relayData replaces the port in a reply to EPSV by a relayed one.
 func (r *Relay) relayData(reply []byte) []byte {
 	match := passiveReply.FindSubmatch(reply)

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
+	"path"
+	"strings"
 	"time"
-
-	"github.com/jlaffaye/ftp"
 
 	"godwit/storage/backend"
 	"godwit/storage/backend/fileserver"
@@ -28,34 +29,52 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed: asked for size and time, the server has replied that the file is unavailable.
-	undescribed bool
+	// undescribed is the reply, if the server has said that the file is unavailable when it was asked
+	// for size and time.
+	undescribed error
 	// data is nil if no content was requested; ended: it is closed.
-	data  *ftp.Response
+	data  *dataConn
 	ended bool
-	// at is the next byte.
-	at int64
+	// from is the first byte, at the next one.
+	from, at int64
 	// expected is the size of the file according to SIZE or else to the reply to RETR.
 	expected int64
 }
 
-// errNoRestart says that a server has refused to send a file from an offset on.
-var errNoRestart = errors.New("the server refuses REST")
+// describe asks for the size and the time of the file. If the server reports neither, the file's folder
+// is entered, as curl and wget always do: some servers take only plain names.
+func (b *body) describe() (info fileserver.File, refusal, err error) {
+	info, refusal, err = b.conn.stat(b.path)
+	folder, name := path.Split(b.path)
+	if err != nil || info != fileserver.UnknownFile || !isPermanent(refusal) || folder == "" || name == "" {
+		return info, refusal, err
+	}
+	if folder != "/" {
+		folder = strings.TrimSuffix(folder, "/")
+	}
+	if err := b.conn.enter(folder); err != nil {
+		if b.conn.leave(); isRefusal(err) && !b.conn.away {
+			return info, refusal, nil // the path may still work
+		}
+		return info, refusal, err
+	}
+	b.path = name
+	return b.conn.stat(name)
+}
 
 // begin requests the range that req wants, or the whole file if restart is false.
 func (b *body) begin(req backend.Request, restart bool) (*backend.Response, error) {
-	info, refusal, err := b.conn.stat(b.path)
+	info, refusal, err := b.describe()
 	if err != nil {
 		return nil, err
 	}
 	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
 	// with 550 for files that they send.
-	if info == fileserver.UnknownFile {
-		code := codeOf(refusal)
-		if code == ftp.StatusFileUnavailable && req.Size >= 0 {
+	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
+		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
 		}
-		b.undescribed = code == ftp.StatusFileUnavailable || code == ftp.StatusFileActionIgnored
+		b.undescribed = refusal
 	}
 	r, e := info.Answer(req)
 	if e != nil {
@@ -67,18 +86,15 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if !restart && r.Offset > 0 {
 		r.Offset, r.Length, r.Ranges = 0, info.Size, false
 	}
-	b.at = r.Offset
-	if b.data, err = b.conn.retrieve(b.path, r.Offset); err != nil {
-		if code := codeOf(err); r.Offset > 0 && code != 0 && code != ftp.StatusNotAvailable {
-			return nil, errNoRestart
-		}
-		if b.undescribed && codeOf(err) == ftp.StatusPageTypeUnknown { // "rclone serve ftp" has this code for a missing file
-			return nil, errMissing()
+	b.from, b.at = r.Offset, r.Offset
+	if b.data, err = b.conn.transfer("RETR", b.path, r.Offset); err != nil {
+		if b.undescribed != nil && codeOf(err) == codePageTypeUnknown { // "rclone serve ftp" has this code for a missing file
+			return nil, errMissing(err)
 		}
 		return nil, err
 	}
 	if b.expected = info.Size; info.Size <= 0 {
-		b.expected = b.conn.announced.size
+		b.expected = b.data.accepted.announced()
 	}
 	return r, nil
 }
@@ -89,14 +105,14 @@ func (b *body) Read(p []byte) (int, error) {
 	n, err := b.data.Read(p)
 	b.at += int64(n)
 	switch {
-	case !errors.Is(err, io.EOF):
-		return n, err
-	case n > 0:
+	case err == nil, n > 0:
 		return n, nil // the next read returns the error again
+	case !errors.Is(err, io.EOF):
+		return 0, b.explain(err)
 	}
 	defer b.within(confirmTimeout)()
 	if err := b.end(); err != nil {
-		return 0, brokenOff(err)
+		return 0, aborted(err, b.at > b.from)
 	}
 	if b.at < b.expected && !b.endsAt(b.at) {
 		return 0, errcode.Errorf(errcode.Reset, "the transfer ended %d bytes before the size that the server reports", b.expected-b.at)
@@ -110,21 +126,26 @@ func (b *body) endsAt(size int64) bool {
 	if size == 0 {
 		return false
 	}
-	data, err := b.conn.retrieve(b.path, size-1)
+	data, err := b.conn.transfer("RETR", b.path, size-1)
 	if err != nil {
 		return false
 	}
 	_ = data.SetDeadline(time.Now().Add(confirmTimeout)) // reading fails too if this does
 	n, err := io.ReadFull(data, make([]byte, 2))
-	return b.conn.finish(data) == nil && n == 1 && errors.Is(err, io.ErrUnexpectedEOF)
+	_, unconfirmed := b.conn.finish(data)
+	return unconfirmed == nil && n == 1 && errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// brokenOff returns the error for a transfer that the server has not confirmed.
-func brokenOff(err error) error {
-	if codeOf(err) == 0 {
-		return fileserver.ConnectionLost(err)
+// explain returns the server's reason for a broken data connection, or else the error itself.
+func (b *body) explain(broken error) error {
+	if errors.Is(broken, os.ErrDeadlineExceeded) { // the reader has given up
+		return broken
 	}
-	return errcode.Errorf(errcode.Reset, "the server aborted the transfer: %s", replyOf(err))
+	defer b.within(closeTimeout)()
+	if err := b.end(); codeOf(err) != 0 {
+		return aborted(err, b.at > b.from)
+	}
+	return broken
 }
 
 // Stat implements fileserver.FileStream.
@@ -134,22 +155,15 @@ func (b *body) Stat() (fileserver.File, error) {
 	now, refusal, err := b.conn.stat(b.path)
 	switch {
 	case err != nil:
-		return now, refused(fileserver.ConnectionLost(err))
-	case now != b.info && codeOf(refusal)/100 == 4:
+		return now, refused(err)
+	case now != b.info && codeOf(refusal)/100 == transientFailure:
 		return now, refused(refusal)
 	}
 	return now, nil
 }
 
 // within bounds the commands that follow, until the returned function is called.
-func (b *body) within(timeout time.Duration) (done func()) {
-	ctx, cancel := context.WithTimeout(b.ctx, timeout)
-	release := b.conn.within(ctx)
-	return func() {
-		release()
-		cancel()
-	}
-}
+func (b *body) within(timeout time.Duration) (done func()) { return b.conn.withinTime(b.ctx, timeout) }
 
 // end closes the data connection, and returns an error unless the server confirms the transfer.
 func (b *body) end() error {
@@ -157,18 +171,19 @@ func (b *body) end() error {
 		return nil
 	}
 	b.ended = true
-	return b.conn.finish(b.data)
+	_, err := b.conn.finish(b.data)
+	return err
 }
 
 // Close implements io.Closer.
 func (b *body) Close() error {
+	ctx := context.WithoutCancel(b.ctx)
 	if b.data != nil && !b.ended {
-		b.ctx = context.WithoutCancel(b.ctx)
-		done := b.within(closeTimeout)
+		done := b.conn.withinTime(ctx, closeTimeout)
 		_ = b.end() // the transfer is given up
 		done()
 	}
-	b.client.give(b.conn)
+	b.client.release(ctx, b.conn)
 	return nil
 }
 

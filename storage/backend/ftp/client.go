@@ -12,19 +12,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"net/textproto"
 	"net/url"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/jlaffaye/ftp"
-
 	"godwit/internal/network"
 	"godwit/storage/backend"
-	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -37,8 +32,10 @@ type Client struct {
 	// transports are by scheme.
 	transports map[string]*network.Transport
 
-	mu   sync.Mutex // guards idle, the connections that are kept
-	idle map[account][]*conn
+	mu sync.Mutex // guards the fields below
+	// idle has the connections that are kept.
+	idle   map[account][]*conn
+	quirks map[account]*quirks
 }
 
 // New makes a Client.
@@ -46,6 +43,7 @@ func New(config network.Config) *Client {
 	return &Client{
 		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
 		idle:       map[account][]*conn{},
+		quirks:     map[account]*quirks{},
 	}
 }
 
@@ -59,8 +57,8 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 		return backend.Info{}, err
 	}
 	_ = r.Body.Close() // the body is empty
-	if b.undescribed {
-		return backend.Info{}, errMissing()
+	if b.undescribed != nil {
+		return backend.Info{}, errMissing(b.undescribed)
 	}
 	return r.Info(), nil
 }
@@ -74,18 +72,18 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 
 // openBody is Open, and also returns the stream behind the body.
 func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *backend.Response, error) {
-	u, err := url.Parse(req.URL)
-	if err != nil || c.transports[u.Scheme] == nil {
-		return nil, nil, errcode.Errorf(errcode.URLInvalid, "this is no ftp:// or ftps:// URL")
+	u, err := c.parse(req.URL)
+	if err != nil {
+		return nil, nil, err
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
 	b, r, err := c.find(soon, req, u, true)
-	if errors.Is(err, errNoRestart) {
+	if errors.As(err, new(restartError)) {
 		b, r, err = c.find(soon, req, u, false)
 	}
 	if err != nil {
-		return nil, nil, network.Describe(soon, err, u.Host)
+		return nil, nil, network.Describe(soon, refused(err), u.Host)
 	}
 	b.ctx = ctx
 	if e := b.info.Deliver(ctx, c.transports[u.Scheme], u.Host, req, r, b); e != nil {
@@ -94,21 +92,22 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	return b, r, nil
 }
 
-// find opens a file; without restart, at its first byte. A connection that was kept may have ended
-// meanwhile.
-func (c *Client) find(ctx context.Context, req backend.Request, u *url.URL, restart bool) (*body, *backend.Response, error) {
-	to := c.accountFor(req, u)
-	for kept := c.take(to); kept != nil; kept = c.take(to) {
-		b, r, err := c.open(ctx, kept, req, pathOf(u), restart)
-		if err == nil || !kept.lost || errors.Is(err, errNoRestart) || ctx.Err() != nil {
-			return b, r, err
-		}
+// find opens a file; without restart, at its first byte.
+func (c *Client) find(ctx context.Context, req backend.Request, u *url.URL, restart bool) (b *body, r *backend.Response, err error) {
+	_, err = c.command(ctx, c.accountFor(req, u), func(on *conn) (err error) {
+		b = &body{client: c, conn: on, path: pathOf(u)}
+		r, err = b.begin(req, restart)
+		return err
+	})
+	return b, r, err
+}
+
+func (c *Client) parse(raw string) (*url.URL, error) {
+	u, err := url.Parse(raw)
+	if err != nil || c.transports[u.Scheme] == nil {
+		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an ftp:// or ftps:// URL")
 	}
-	fresh, err := c.connect(ctx, to)
-	if err != nil {
-		return nil, nil, err
-	}
-	return c.open(ctx, fresh, req, pathOf(u), restart)
+	return u, nil
 }
 
 // pathOf is the path on the server: as RFC 1738 has it, from the folder in which a login
@@ -117,51 +116,22 @@ func pathOf(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimPrefix(u.Path, "/"), "~/")
 }
 
-// open opens a file on a connection, which it gives back if it fails.
-func (c *Client) open(ctx context.Context, on *conn, req backend.Request, path string, restart bool) (*body, *backend.Response, error) {
-	b := &body{client: c, conn: on, path: path}
-	done := on.within(ctx)
-	r, err := b.begin(req, restart)
-	done()
-	if err != nil {
-		c.give(on)
-		return nil, nil, refused(err)
-	}
-	return b, r, nil
-}
-
-// codeOf is the code of a server's answer, 0 for another error.
-func codeOf(err error) int {
-	var answer *textproto.Error
-	if errors.As(err, &answer) {
-		return answer.Code
-	}
-	return 0
-}
-
-// replyOf quotes the first line of the server's reply in an error.
-func replyOf(err error) string {
-	reply, _ := errors.AsType[*textproto.Error](err)
-	line, _, _ := strings.Cut(reply.Msg, "\n")
-	return chars.Printable(fmt.Sprintf("%d %.200s", reply.Code, line))
-}
-
-// refused says what the answer of a server means.
+// refused returns the error for a negative reply to a request for a file.
 func refused(err error) error {
-	code := codeOf(err)
-	switch {
+	switch code := codeOf(err); {
 	case code == 0:
 		return err
-	case code == ftp.StatusFileUnavailable:
-		return errMissing()
-	case code == ftp.StatusNotLoggedIn:
-		return &errcode.Error{Code: errcode.Login, Message: "the server wants another login for this file"}
-	case code >= 500:
-		return errcode.Errorf(errcode.Status, "the server refuses to send the file: %s", replyOf(err))
+	case code == codeFileUnavailable:
+		return errMissing(err)
+	case code == codeNotLoggedIn:
+		return errcode.Errorf(errcode.Login, "the server requires another login for this file: %v", err)
+	case code/100 == transientFailure:
+		return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now: %v", err)
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server cannot send the file now: %s", replyOf(err))
+	return errcode.Errorf(errcode.Status, "the server refuses to send the file: %v", err)
 }
 
-func errMissing() error {
-	return &errcode.Error{Code: errcode.SourceMissing, Message: "there is no such file on the server, or this user may not read it; a path from the root is written ftp://HOST//PATH"}
+func errMissing(refusal error) error {
+	return errcode.Errorf(errcode.SourceMissing,
+		"there is no such file on the server, or this user may not read it (%v); a path from the root is written ftp://HOST//PATH", refusal)
 }

@@ -31,7 +31,7 @@ func parseMLSD(line string, _ time.Time) (backend.Info, bool) {
 		case "size":
 			entry.Size = parseSize(value)
 		case "modify":
-			if modified, err := time.Parse("20060102150405", value); err == nil {
+			if modified, err := time.Parse(timeLayout, value); err == nil {
 				entry.ModTime, entry.Precision = modified.Truncate(time.Second), time.Second
 			}
 		}

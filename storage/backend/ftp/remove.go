@@ -5,11 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/jlaffaye/ftp"
-
 	"godwit/internal/network"
 	"godwit/storage/backend"
-	"godwit/storage/backend/fileserver"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
@@ -23,19 +20,19 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	if locator.NamesFolder(at.URL) {
 		return errcode.Errorf(errcode.PathInvalid, "the URL names a folder")
 	}
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.ftp.Delete(pathOf(u)) })
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.run("DELE", pathOf(u)) })
 	switch code := codeOf(err); {
 	case err == nil:
 		c.give(on)
 		return nil
 	case code == 0:
-		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
-	case code/100 == 2, (code == ftp.StatusFileUnavailable || code == ftp.StatusFileActionIgnored) && c.lacks(ctx, at, path.Base(u.Path)):
+		return network.Describe(ctx, err, u.Host)
+	case (code == codeFileUnavailable || code == codeFileBusy) && c.lacks(ctx, at, path.Base(u.Path)):
 		return nil
-	case code >= 500:
-		return errcode.Errorf(errcode.Status, "the server refuses to remove the file: %s", replyOf(err))
+	case isPermanent(err):
+		return errcode.Errorf(errcode.Status, "the server refuses to remove the file: %v", err)
 	}
-	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %s", replyOf(err))
+	return errcode.Errorf(errcode.StatusRetry, "the server cannot remove the file now: %v", err)
 }
 
 // RemoveFolder implements [backend.FolderRemover].
@@ -44,15 +41,15 @@ func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
 	if err != nil {
 		return err
 	}
-	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.ftp.RemoveDir(pathOf(u)) })
+	on, err := c.command(ctx, c.accountFor(at.Request(), u), func(on *conn) error { return on.run("RMD", pathOf(u)) })
 	switch {
 	case err == nil:
 		c.give(on)
 		return nil
 	case codeOf(err) == 0:
-		return network.Describe(ctx, fileserver.ConnectionLost(err), u.Host)
+		return network.Describe(ctx, err, u.Host)
 	}
-	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %s", replyOf(err))
+	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %v", err)
 }
 
 // lacks reports whether a listing shows that a file does not exist. FTP has one reply for files that

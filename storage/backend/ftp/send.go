@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jlaffaye/ftp"
-
 	"godwit/panics"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
@@ -36,7 +34,7 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	}
 	w := &writer{target: t, progress: p, from: from}
 	err := w.send(ctx)
-	if w.started && !w.inPlace() && codeOf(err) == ftp.StatusFileActionIgnored {
+	if w.started && !w.inPlace() && codeOf(err) == codeFileBusy {
 		err = w.afterLateRefusal(ctx, err)
 	}
 	if errors.Is(err, errNoResume) {
@@ -61,7 +59,7 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	case !f.Unknown, f.Err.Code == errcode.UploadIncomplete:
 	case f.Err.Code == errcode.SourceChanged:
 		// The upload ends here, and the file is its own. The first error is the one to report.
-		_ = t.with(ctx, func(a *attempt) error { return a.do(a.ftp.Delete(t.path)) })
+		_ = t.with(ctx, func(a *attempt) error { return a.run("DELE", t.path) })
 	default:
 		f.Err.Message += "; the server may have a part of the file under its name"
 	}
@@ -140,9 +138,8 @@ func (w *writer) write(a *attempt, content io.Reader) error {
 	err := w.store(a, content)
 	switch code := codeOf(err); {
 	case w.started || !isRefusal(err):
-	case code == ftp.StatusCanNotOpenDataConnection, code == ftp.Status452, code == ftp.StatusExceededStorage:
+	case code == codeNoDataConnection, code == codeNoSpace, code == codeStorageAllocation:
 	case w.from > 0:
-		a.lost = true // the offset of REST may hold for the next file
 		return errNoResume
 	default:
 		if folder := path.Dir(w.partial); folder != path.Dir(folder) {
@@ -164,73 +161,67 @@ func (a *attempt) makeFolders(name string) error {
 	if err := a.makeFolders(parent); err != nil {
 		return err
 	}
-	if err := a.do(a.ftp.MakeDir(name)); !isRefusal(err) {
+	if err := a.run("MKD", name); !isRefusal(err) {
 		return err
 	}
 	return nil
 }
 
 // store sends one command that writes the file, and the content if the server accepts the command.
-func (w *writer) store(a *attempt, content io.Reader) (err error) {
+func (w *writer) store(a *attempt, content io.Reader) error {
 	a.allow(openTimeout)
-	f := &feed{writer: w, attempt: a, content: content}
+	command, offset := "STOR", w.from
 	if w.appends {
-		err = a.ftp.Append(w.partial, f)
-	} else {
-		err = a.ftp.StorFrom(w.partial, f, uint64(w.from))
+		command, offset = "APPE", 0
 	}
-	if w.started && !f.complete {
-		a.lost = true // replies and commands may be out of step
-		if codeOf(err)/100 == 2 && ownError(err) == nil {
-			return errcode.Errorf(errcode.Reset, "the data connection broke")
-		}
+	data, err := a.openData(command, w.partial, offset)
+	if err != nil {
 		return err
 	}
-	return a.do(err)
+	w.started = true
+	broken, err := w.feed(a, data, content)
+	if err != nil {
+		a.abort(data)
+		return err
+	}
+	if broken != nil {
+		a.allow(closeTimeout) // for the reply that says why
+	}
+	_, err = a.finish(data)
+	if broken != nil {
+		a.lost = true // replies and commands may be out of step
+		return cmp.Or[error](err, errcode.Errorf(errcode.Reset, "the data connection broke"))
+	}
+	return err
 }
 
-// feed writes the content to a data connection.
-type feed struct {
-	*writer
-	attempt  *attempt
-	content  io.Reader
-	complete bool
-}
-
-// Read implements io.Reader, which the library requires. It calls WriteTo instead.
-func (f *feed) Read([]byte) (int, error) { return 0, errors.ErrUnsupported }
-
-// WriteTo implements io.WriterTo.
-func (f *feed) WriteTo(data io.Writer) (total int64, err error) {
-	a, size := f.attempt, f.upload.Size
-	f.started = true
-	f.sent.Store(f.from)
-	defer f.poll(a.ctx)()
+// feed writes the content to a data connection. Broken is the error of that connection, err that of
+// the content.
+func (w *writer) feed(a *attempt, data *dataConn, content io.Reader) (broken, err error) {
+	size := w.upload.Size
+	w.sent.Store(w.from)
+	defer w.poll(a.scope)()
 	block := make([]byte, blockSize)
-	for at := f.from; at < size; at = f.sent.Load() {
+	for at := w.from; at < size; at = w.sent.Load() {
 		a.timer.Stop()
 		n := min(blockSize, size-at)
-		if _, err = io.ReadFull(f.content, block[:n]); err == nil && f.upload.Ending() && !f.inPlace() {
-			err = upload.Stopping().Err
+		if _, err := io.ReadFull(content, block[:n]); err != nil {
+			return nil, err
 		}
-		if err != nil {
-			a.abort()
-			return total, err
+		if w.upload.Ending() && !w.inPlace() {
+			return nil, upload.Stopping().Err
 		}
 		a.allow(a.config().StallTimeout)
 		if _, err := data.Write(block[:n]); err != nil {
-			a.allow(closeTimeout) // for the reply that says why
-			return total, err
+			return err, nil
 		}
-		total += n
-		f.sent.Add(n)
+		w.sent.Add(n)
 	}
-	a.allow(cmp.Or(f.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
-	if secured, ok := a.data.(*tls.Conn); ok {
-		err = shutDown(secured)
+	a.allow(cmp.Or(w.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
+	if secured, ok := data.Conn.(*tls.Conn); ok {
+		return shutDown(secured), nil
 	}
-	f.complete = err == nil
-	return total, err
+	return nil, nil
 }
 
 // shutDown ends the content of a TLS connection, and reads what the server has sent on it. Closing a
@@ -252,9 +243,11 @@ func shutDown(data *tls.Conn) error {
 
 // abort drops both connections, the control connection first: a data connection that ends first
 // tells the server that the file is complete.
-func (a *attempt) abort() {
-	_ = a.dialer.control.Close()
-	_ = a.data.SetDeadline(time.Unix(1, 0)) // nothing more is written
+func (a *attempt) abort(data *dataConn) {
+	a.lost = true
+	_ = a.wire.Close()
+	_ = data.SetDeadline(time.Unix(1, 0)) // nothing more is written
+	_ = data.Close()
 }
 
 // poll reports the size of the file as progress, until stop is called. It needs a second connection,
@@ -282,12 +275,12 @@ func (w *writer) poll(parent context.Context) (stop func()) {
 }
 
 func (w *writer) reportSize(a *attempt) error {
-	size, err := a.ftp.FileSize(w.partial)
-	if a.note(err); err != nil {
+	r, err := a.optional("SIZE", w.partial)
+	if err != nil {
 		return err
 	}
 	// Whole blocks have checksums already. The last block is confirmed by the end of the transfer.
-	if stored := min(size, w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
+	if stored := min(r.size(), w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
 		a.timer.Stop()
 		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})
 	}
@@ -327,10 +320,10 @@ func (w *writer) damaged(cause string) error {
 // setTime gives the file the time of the source, if the server can.
 func (w *writer) setTime(a *attempt) error {
 	modified := w.upload.Outgoing.SourcePin.Modified
-	if modified.IsZero() || !a.ftp.IsSetTimeSupported() {
+	if modified.IsZero() || !a.features.offers("MFMT") {
 		return nil
 	}
-	if err := a.do(a.ftp.SetTime(w.partial, modified)); !isRefusal(err) {
+	if err := a.run("MFMT", modified.UTC().Format(timeLayout)+" "+w.partial); !isRefusal(err) {
 		return err
 	}
 	return nil
@@ -348,9 +341,9 @@ func (w *writer) publish(a *attempt) error {
 	}
 	a.allow(cmp.Or(w.upload.Network.FirstByteTimeout, a.config().HeaderTimeout))
 	backup := upload.BackupName(w.partial)
-	refusal := a.do(a.ftp.Rename(w.partial, w.path))
+	refusal := a.rename(w.partial, w.path)
 	if refusal == nil && w.upload.Replace && w.from > 0 {
-		_ = a.do(a.ftp.Delete(backup)) // an earlier attempt may have moved a file aside
+		_ = a.run("DELE", backup) // an earlier attempt may have moved a file aside
 	}
 	if !isRefusal(refusal) {
 		return refusal
@@ -360,7 +353,7 @@ func (w *writer) publish(a *attempt) error {
 		return err
 	case partial.missing:
 		return upload.FileTaken()
-	case there.exists && a.do(a.ftp.Rename(w.path, backup)) == nil:
+	case there.exists && a.rename(w.path, backup) == nil:
 		return w.replace(a, backup)
 	case a.lost:
 		return errcode.Errorf(errcode.Reset, "the connection was lost during a rename")
@@ -370,14 +363,14 @@ func (w *writer) publish(a *attempt) error {
 
 // replace renames the temporary file after the destination was moved to backup.
 func (w *writer) replace(a *attempt, backup string) error {
-	refusal := a.do(a.ftp.Rename(w.partial, w.path))
+	refusal := a.rename(w.partial, w.path)
 	if refusal == nil {
-		_ = a.do(a.ftp.Delete(backup)) // the upload is complete whether or not this works
+		_ = a.run("DELE", backup) // the upload is complete whether or not this works
 	}
 	if !isRefusal(refusal) {
 		return refusal
 	}
-	if err := a.do(a.ftp.Rename(backup, w.path)); isRefusal(err) {
+	if err := a.rename(backup, w.path); isRefusal(err) {
 		return errcode.Errorf(errcode.UploadRename, "the server refuses to rename files; the previous file is now %s", backup)
 	} else if err != nil {
 		return err
@@ -386,5 +379,5 @@ func (w *writer) replace(a *attempt, backup string) error {
 }
 
 func errRename(refusal error) error {
-	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name: %s", replyOf(refusal))
+	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name: %v", refusal)
 }

@@ -30,15 +30,16 @@ func TestServers(t *testing.T) {
 	certificate := newCertificate(t, dir)
 	secured := "ssl_enable=YES\nallow_anon_ssl=YES\nforce_anon_logins_ssl=YES\nforce_anon_data_ssl=YES\nrequire_ssl_reuse=YES\n" +
 		"ssl_ciphers=HIGH\nrsa_cert_file=" + filepath.Join(dir, "tls.pem") + "\n"
+	proftpdTLS := fmt.Sprintf("LoadModule mod_tls.c\nTLSEngine on\nTLSRequired on\nTLSRSACertificateFile %[1]s\nTLSRSACertificateKeyFile %[1]s\n",
+		filepath.Join(dir, "tls.pem"))
 	for name, start := range map[string]func(t *testing.T) (base string){
-		"vsftpd":          func(t *testing.T) string { return "ftp://" + vsftpd(t, dir, "") },
-		"vsftpd explicit": func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured) },
-		"vsftpd implicit": func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured+"implicit_ssl=YES\n") },
-		"proftpd":         func(t *testing.T) string { return "ftp://" + proftpd(t, dir, "") },
-		"proftpd explicit": func(t *testing.T) string {
-			return "ftps://" + proftpd(t, dir, "LoadModule mod_tls.c\nTLSEngine on\nTLSRequired on\nTLSRSACertificateFile "+
-				filepath.Join(dir, "tls.pem")+"\nTLSRSACertificateKeyFile "+filepath.Join(dir, "tls.pem")+"\n")
-		},
+		"vsftpd":           func(t *testing.T) string { return "ftp://" + vsftpd(t, dir, "") },
+		"vsftpd explicit":  func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured) },
+		"vsftpd implicit":  func(t *testing.T) string { return "ftps://" + vsftpd(t, dir, secured+"implicit_ssl=YES\n") },
+		"proftpd":          func(t *testing.T) string { return "ftp://" + proftpd(t, dir, "") },
+		"proftpd explicit": func(t *testing.T) string { return "ftps://" + proftpd(t, dir, proftpdTLS) },
+		// Without tickets, the session is resumed by its ID.
+		"proftpd TLS 1.2": func(t *testing.T) string { return "ftps://" + proftpd(t, dir, proftpdTLS+"TLSProtocol TLSv1.2\n") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			req := s.all()

@@ -37,7 +37,7 @@ func TestNoLoginWithoutTrustedTLS(t *testing.T) {
 						t.Errorf("after %s, the server got %s", reply, line)
 						break
 					}
-					if line == "AUTH TLS" && text.PrintfLine("%s", reply) == nil && want == "certificate" {
+					if strings.HasPrefix(line, "AUTH ") && text.PrintfLine("%s", reply) == nil && want == "certificate" {
 						text = textproto.NewConn(tls.Server(c, &tls.Config{Certificates: []tls.Certificate{pair}}))
 					}
 				}

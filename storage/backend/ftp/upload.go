@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"net/url"
 	"path"
 	"slices"
+	"strings"
 	"time"
-
-	"github.com/jlaffaye/ftp"
 
 	"godwit/internal/network"
 	"godwit/panics"
@@ -83,7 +81,7 @@ func (c *Client) Discard(ctx context.Context, d *upload.Upload, session string) 
 		return nil
 	}
 	err := t.with(ctx, func(a *attempt) error {
-		refusal := a.do(a.ftp.Delete(t.partial))
+		refusal := a.run("DELE", t.partial)
 		if !isRefusal(refusal) {
 			return refusal
 		}
@@ -124,12 +122,12 @@ func (t *target) failed(ctx context.Context, err error) *upload.Failure {
 	_, own := errors.AsType[*errcode.Error](err)
 	switch code := codeOf(err); {
 	case own, code == 0:
-	case code == ftp.StatusExceededStorage, code == ftp.Status452:
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full: %s", replyOf(err))
-	case code < 500:
-		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now: %s", replyOf(err))
+	case code == codeStorageAllocation, code == codeNoSpace:
+		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now; its disk may be full: %v", err)
+	case !isPermanent(err):
+		err = errcode.Errorf(errcode.StatusRetry, "the server cannot write the file now: %v", err)
 	default:
-		text := "the server does not let this user write there (" + replyOf(err) + "); a path from the root is written ftp://HOST//PATH"
+		text := "the server does not let this user write there (" + err.Error() + "); a path from the root is written ftp://HOST//PATH"
 		if t.partial != t.path {
 			text += "; if the server accepts only certain file names, use --inplace"
 		}
@@ -148,18 +146,13 @@ func ownError(err error) error {
 	return nil
 }
 
-// isRefusal reports whether the server has refused a command and keeps the connection.
-func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != ftp.StatusNotAvailable }
-
 // attempt is an upload with a connection to its server.
 type attempt struct {
 	*target
 	*conn
-	ctx context.Context
-	// timer ends ctx when the server makes no progress.
+	scope context.Context
+	// timer ends scope when the server makes no progress.
 	timer *time.Timer
-	// data is the last data connection.
-	data net.Conn
 }
 
 // with calls do with a connection, which do may use for as long as it extends the timer.
@@ -174,16 +167,10 @@ func (t *target) with(parent context.Context, do func(*attempt) error) error {
 	if err != nil {
 		return cmp.Or(ownError(context.Cause(ctx)), err)
 	}
-	a := &attempt{target: t, conn: on, ctx: ctx, timer: timer}
-	on.dialer.divert = func(data net.Conn) net.Conn {
-		a.data = data
-		context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = data.SetDeadline(time.Unix(1, 0)) }))
-		return data
-	}
+	a := &attempt{target: t, conn: on, scope: ctx, timer: timer}
 	done := on.within(ctx)
 	err = do(a)
 	done()
-	on.dialer.divert = nil
 	t.client.give(on)
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -195,7 +182,7 @@ func (t *target) with(parent context.Context, do func(*attempt) error) error {
 func (t *target) connection(ctx context.Context) (*conn, error) {
 	for on := t.client.take(t.account); on != nil; on = t.client.take(t.account) {
 		done := on.within(ctx)
-		on.note(on.ftp.NoOp())
+		_ = on.ping() // a failure marks the connection as lost
 		if done(); !on.lost {
 			return on, nil
 		}
@@ -204,21 +191,20 @@ func (t *target) connection(ctx context.Context) (*conn, error) {
 	return t.client.connect(ctx, t.account)
 }
 
-// do notes and returns the result of a command. The library expects one code of success for each
-// command, where servers send several.
-func (a *attempt) do(err error) error {
-	if codeOf(err)/100 == 2 {
-		return nil
+// openData is transfer for a data connection that ends with the attempt.
+func (a *attempt) openData(command, argument string, offset int64) (*dataConn, error) {
+	data, err := a.transfer(command, argument, offset)
+	if err == nil {
+		data.interruptWith(a.scope)
 	}
-	a.note(err)
-	return err
+	return data, err
 }
 
 // allow gives the server d from now on.
 func (a *attempt) allow(d time.Duration) { a.timer.Reset(d) }
 
 // config returns the timeouts of the client.
-func (a *attempt) config() network.Config { return a.client.transports[a.conn.account.scheme].Config() }
+func (a *attempt) config() network.Config { return a.transport.Config() }
 
 // entry is what a server reports of a path. Both flags are false if it refuses to tell.
 type entry struct {
@@ -235,17 +221,33 @@ func (a *attempt) lookup(name string) (entry, error) {
 	if err != nil || info.Size >= 0 || !info.Modified.IsZero() {
 		return entry{exists: err == nil, size: info.Size}, err
 	}
-	names, err := a.ftp.NameList(name)
-	if err = a.do(err); err != nil && !isRefusal(err) {
+	names, err := a.listNames(name)
+	if err != nil && !isRefusal(err) {
 		return entry{}, err
 	}
 	if slices.ContainsFunc(names, func(listed string) bool { return listed == name || listed == path.Base(name) }) {
 		return entry{exists: true, size: -1}, nil
 	}
 	unavailable := func(err error) bool {
-		return codeOf(err) == ftp.StatusFileUnavailable || codeOf(err) == ftp.StatusFileActionIgnored
+		return codeOf(err) == codeFileUnavailable || codeOf(err) == codeFileBusy
 	}
 	return entry{missing: err == nil || unavailable(err) || unavailable(refusal), size: -1}, nil
+}
+
+// maxNames bounds the response to NLST in bytes. For a file it has one name.
+const maxNames = 64 << 10
+
+// listNames returns the first names that NLST lists for a path.
+func (a *attempt) listNames(name string) ([]string, error) {
+	data, err := a.openData("NLST", name, 0)
+	if err != nil {
+		return nil, err
+	}
+	listing, broken := io.ReadAll(io.LimitReader(data, maxNames))
+	if _, err = a.finish(data); len(listing) < maxNames {
+		err = cmp.Or(err, broken)
+	}
+	return strings.FieldsFunc(string(listing), func(r rune) bool { return r == '\r' || r == '\n' }), err
 }
 
 // destination looks up the destination, and fails if the upload must not write there.
@@ -255,8 +257,7 @@ func (a *attempt) destination() (entry, error) {
 		return there, err
 	}
 	if there.size < 0 {
-		if err = a.do(a.ftp.ChangeDir(a.path)); err == nil {
-			a.lost = true // the connection is in another folder now
+		if err = a.changeFolder(a.path); err == nil {
 			return there, errcode.Errorf(errcode.Status, "there is a folder of that name; end the URL with a slash to put the file into it")
 		} else if !isRefusal(err) {
 			return there, err
@@ -311,7 +312,7 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	if err != nil || read == differs || read == unreadable && (d.Replace || !closed) {
 		return upload.Found{}, err
 	}
-	_ = a.do(a.ftp.Delete(upload.BackupName(a.partial))) // an earlier attempt may have moved a file aside
+	_ = a.run("DELE", upload.BackupName(a.partial)) // an earlier attempt may have moved a file aside
 	return upload.Found{Answer: upload.FileAnswer(d)}, nil
 }
 
@@ -359,13 +360,13 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 		return equal, nil
 	}
 	a.timer.Stop()
-	source, err := a.upload.Reread(a.ctx, from, to-from)
+	source, err := a.upload.Reread(a.scope, from, to-from)
 	if err != nil {
 		return unreadable, err
 	}
 	defer source.Close() //nolint:errcheck // it was only read
 	a.allow(openTimeout)
-	data, err := a.retrieve(name, from)
+	data, err := a.openData("RETR", name, from)
 	if isRefusal(err) {
 		return unreadable, nil
 	} else if err != nil {
@@ -373,7 +374,7 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	}
 	result, err := a.compare(data, source, to-from)
 	a.allow(confirmTimeout)
-	_ = a.finish(data) // the transfer may have been given up, and a lost connection fails the next command
+	_, _ = a.finish(data) // the transfer may have been given up, and a lost connection fails the next command
 	return result, err
 }
 

@@ -41,6 +41,8 @@ type Server struct {
 	// Refuse, if not nil, returns the reply to a command that is not to be carried out, or "". It is
 	// set before the server is used.
 	Refuse func(command, argument string) string
+	// Rewrite, if not nil, changes each reply. It is set before the server is used.
+	Rewrite func(reply string) string
 
 	dir      string
 	listener net.Listener
@@ -110,7 +112,20 @@ type visit struct {
 	renamed string
 }
 
-func (v *visit) say(format string, args ...any) { _ = v.text.PrintfLine(format, args...) }
+// HangUp is the reply that closes the connection instead.
+const HangUp = "hang up"
+
+func (v *visit) say(format string, args ...any) {
+	reply := fmt.Sprintf(format, args...)
+	if v.server.Rewrite != nil {
+		reply = v.server.Rewrite(reply)
+	}
+	if reply == HangUp {
+		_ = v.text.Close()
+		return
+	}
+	_ = v.text.PrintfLine("%s", reply)
+}
 
 func (v *visit) serve() {
 	defer func() {

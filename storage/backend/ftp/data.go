@@ -1,0 +1,158 @@
+package ftp
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"strconv"
+	"time"
+
+	"godwit/panics"
+	"godwit/transfer/errcode"
+)
+
+// firstDialTimeout is how long the port of the first passive command may take to accept a connection.
+// Firewalls that do not understand EPSV drop the packets to its port.
+const firstDialTimeout = 5 * time.Second
+
+// dataConn is a data connection whose command the server has accepted.
+type dataConn struct {
+	net.Conn
+	// accepted is the first reply to the command.
+	accepted *reply
+}
+
+// restartError is the refusal of REST, or of the command that follows it.
+type restartError struct{ error }
+
+func (e restartError) Unwrap() error { return e.error }
+
+// transfer opens a data connection and sends the command that uses it, for a file from an offset on.
+// An error with a reply is the refusal of REST or of that command. The caller calls finish.
+func (c *conn) transfer(command, argument string, offset int64) (*dataConn, error) {
+	wire, err := c.dialPassive()
+	if err != nil {
+		return nil, err
+	}
+	data := &dataConn{Conn: wire}
+	if err = c.start(data, command, argument, offset); err == nil {
+		return data, nil
+	}
+	_ = wire.Close() // nothing was transferred
+	if offset > 0 && isRefusal(err) {
+		err = restartError{err}
+	}
+	return nil, err
+}
+
+func (c *conn) start(data *dataConn, command, argument string, offset int64) (err error) {
+	if offset > 0 {
+		// A server that completes REST instead of waiting for the next command has accepted it too.
+		if _, err := c.optional("REST", strconv.FormatInt(offset, 10)); err != nil {
+			return err
+		}
+		// If the command fails, the offset may hold for the next file.
+		defer func() { c.lost = c.lost || err != nil }()
+	}
+	if err := c.send(command, argument); err != nil {
+		return err
+	}
+	if c.dataTLS != nil {
+		// Some servers wait for the handshake before they reply, and others reply first.
+		secured := tls.Client(data.Conn, c.dataTLS())
+		data.Conn = secured
+		panics.Go(c.ctx, func() { _ = secured.Handshake() }) // Read and Write return its error
+	}
+	if data.accepted, err = c.receive(); err == nil && data.accepted.class() == intermediate {
+		c.lost = true
+		return data.accepted
+	}
+	return err
+}
+
+// dialPassive asks the server for a port, with EPSV or PASV, and connects to it.
+func (c *conn) dialPassive() (net.Conn, error) {
+	commands := c.quirks.passiveCommands()
+	soon, cancel := context.WithTimeout(c.ctx, firstDialTimeout)
+	defer cancel()
+	wire, first := c.dialPort(soon, commands[0])
+	if first == nil || c.lost || c.ctx.Err() != nil {
+		return wire, passiveFailed(first)
+	}
+	timedOut := soon.Err() != nil
+	wire, err := c.dialPort(c.ctx, commands[1])
+	switch {
+	case err == nil:
+		c.quirks.prefer(commands[1])
+		return wire, nil
+	case !isRefusal(err):
+	case timedOut:
+		wire, err = c.dialPort(c.ctx, commands[0]) // the only command that works gets all the time
+	case !isPermanent(first):
+		err = first
+	}
+	return wire, passiveFailed(err)
+}
+
+func (c *conn) dialPort(ctx context.Context, command string) (net.Conn, error) {
+	r, err := c.optional(command, "")
+	if err != nil {
+		return nil, err
+	}
+	port := r.port()
+	if port == 0 {
+		return nil, r
+	}
+	return c.transport.DialBeside(ctx, c.account.network, c.wire, c.account.address, strconv.Itoa(port))
+}
+
+// passiveFailed keeps the refusal of a data connection from being taken for the refusal of a file.
+func passiveFailed(err error) error {
+	switch class := codeOf(err) / 100; class {
+	case 0:
+		return err
+	case transientFailure:
+		return errcode.Errorf(errcode.StatusRetry, "the server cannot open a data connection now: %v", err)
+	case permanentFailure:
+		if codeOf(err) == codeNotLoggedIn {
+			return errcode.Errorf(errcode.Login, "the server requires another login: %v", err)
+		}
+		return errcode.Errorf(errcode.Status, "the server refuses passive mode (%v), and godwit does not support active mode", err)
+	}
+	return errcode.Errorf(errcode.Status, "the server names no valid port for the data connection: %v", err)
+}
+
+// finish closes a data connection, and returns an error unless the server confirms the transfer.
+func (c *conn) finish(data *dataConn) (*reply, error) {
+	_ = data.Close() // the reply decides
+	if data.accepted.class() == completed {
+		return data.accepted, nil
+	}
+	r, err := c.final()
+	if err == nil && r.class() != completed {
+		err = r
+	}
+	if err != nil && !c.lost {
+		c.inStep() // some servers send a second reply after an abort
+	}
+	return r, err
+}
+
+// aborted returns the error for a transfer that the server has not confirmed. A permanent reply counts
+// only if no content was transferred: some servers send it when the network fails.
+func aborted(err error, begun bool) error {
+	r, ok := errors.AsType[*reply](err)
+	switch {
+	case !ok:
+		return err
+	case r.class() == permanentFailure && !begun:
+		return errcode.Errorf(errcode.Status, "the server refuses the transfer: %v", r)
+	}
+	return errcode.Errorf(errcode.Reset, "the server aborted the transfer: %v", r)
+}
+
+// interruptWith ends the reads and writes of a data connection when a context ends.
+func (d *dataConn) interruptWith(ctx context.Context) {
+	context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = d.SetDeadline(time.Unix(1, 0)) }))
+}

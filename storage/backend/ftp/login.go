@@ -1,0 +1,206 @@
+package ftp
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"godwit/storage/backend"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+const (
+	// explicitPort is where TLS begins after a greeting.
+	explicitPort = "21"
+	// codeLoggedIn as a greeting says that no login is needed.
+	codeLoggedIn = 230
+	// codeInvalidLogin is a refused login, although its class is transient.
+	codeInvalidLogin = 430
+	// The login without credentials.
+	anonymousUser     = "anonymous"
+	anonymousPassword = "anonymous@"
+)
+
+// account is what requests must have in common to share connections.
+type account struct {
+	scheme string
+	// host has no port, address has one.
+	host, address  string
+	user, password string
+	network        remote.Network
+}
+
+func (c *Client) accountFor(req backend.Request, u *url.URL) account {
+	port := cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
+	to := account{
+		scheme: u.Scheme, host: u.Hostname(), address: net.JoinHostPort(u.Hostname(), port),
+		user: anonymousUser, password: anonymousPassword, network: req.Network,
+	}
+	if name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u); ok && name != "" {
+		to.user, to.password = name, password
+	}
+	return to
+}
+
+// connect connects to a server and logs in. An ftps URL does not say when TLS begins: at once,
+// unless the port is that of ftp or the server greets first.
+func (c *Client) connect(ctx context.Context, to account) (*conn, error) {
+	explicit := strings.HasSuffix(to.address, ":"+explicitPort)
+	on, err := c.connectBy(ctx, to, explicit)
+	var greeting tls.RecordHeaderError
+	if !explicit && errors.As(err, &greeting) {
+		return c.connectBy(ctx, to, true)
+	}
+	return on, err
+}
+
+func (c *Client) connectBy(ctx context.Context, to account, explicit bool) (*conn, error) {
+	transport := c.transports[to.scheme]
+	wire, err := transport.Dial(ctx, to.network, to.address)
+	if err != nil {
+		return nil, err
+	}
+	on := &conn{account: to, transport: transport, quirks: c.quirksOf(to), wire: wire, out: wire, in: bufio.NewReader(wire)}
+	done := on.within(ctx)
+	err = on.logIn(explicit)
+	if done(); err == nil && on.lost {
+		err = ctx.Err()
+	}
+	if err != nil {
+		_ = wire.Close()
+		return nil, err
+	}
+	return on, nil
+}
+
+// logIn prepares a new connection for transfers.
+func (c *conn) logIn(explicit bool) error {
+	secure := locator.SchemeNamed(c.account.scheme).TLS
+	if secure && !explicit {
+		if err := c.startTLS(); err != nil {
+			return err
+		}
+	}
+	greeting, err := c.final()
+	if err != nil {
+		return c.setupFailed(err, "the server refuses the connection")
+	}
+	if secure && explicit {
+		if err := c.negotiateTLS(); err != nil {
+			return err
+		}
+	}
+	// A server that needs no login may still know the user.
+	if greeting.code != codeLoggedIn || c.account.user != anonymousUser {
+		if err := c.authenticate(); err != nil && (greeting.code != codeLoggedIn || !isPermanent(err)) {
+			return c.loginFailed(err)
+		}
+	}
+	return c.configure()
+}
+
+func (c *conn) negotiateTLS() error {
+	_, err := c.ask("AUTH", "TLS")
+	if isPermanent(err) {
+		if _, older := c.ask("AUTH", "SSL"); older == nil {
+			err = nil
+		}
+	}
+	if err != nil {
+		return c.setupFailed(err, "the server offers no TLS on this port")
+	}
+	return c.startTLS()
+}
+
+func (c *conn) authenticate() error {
+	r, err := c.ask("USER", c.account.user)
+	if err == nil && r.class() == intermediate && r.code != codeNeedAccount {
+		// An empty password is sent with its space, which some servers require.
+		if c.account.password == "" {
+			r, err = c.ask("PASS ", "")
+		} else {
+			r, err = c.ask("PASS", c.account.password)
+		}
+	}
+	if err == nil && r.class() != completed {
+		return r
+	}
+	return err
+}
+
+// configure sets the options of a connection that is logged in.
+func (c *conn) configure() error {
+	switch features, err := c.optional("FEAT", ""); {
+	case err == nil:
+		c.features = *features
+	case !isRefusal(err):
+		return c.setupFailed(err, "the server ends the connection")
+	}
+	if c.features.offers("UTF8") {
+		if _, err := c.optional("OPTS", "UTF8 ON"); err != nil && !isRefusal(err) {
+			return c.setupFailed(err, "the server ends the connection")
+		}
+	}
+	if err := c.run("TYPE", "I"); err != nil {
+		return c.setupFailed(err, "the server refuses binary transfers")
+	}
+	if c.dataTLS == nil {
+		return nil
+	}
+	err := c.run("PBSZ", "0")
+	if err == nil || isRefusal(err) {
+		err = c.run("PROT", "P")
+	}
+	return c.setupFailed(err, "the server refuses to encrypt data connections")
+}
+
+// setupFailed returns the error for a reply that ends a new connection. Permanent describes a
+// permanent refusal. Other errors are returned as they are.
+func (c *conn) setupFailed(err error, permanent string) error {
+	r, ok := errors.AsType[*reply](err)
+	if !ok {
+		return err
+	}
+	if r.class() == transientFailure || isBusy(r) {
+		return errcode.Errorf(errcode.StatusRetry, "the server is not available now: %v", c.withoutPassword(r))
+	}
+	return errcode.Errorf(errcode.Status, "%s: %v", permanent, c.withoutPassword(r))
+}
+
+// isBusy reports whether a reply is about the number of connections, for which many servers send the
+// code of a refused login.
+func isBusy(r *reply) bool {
+	return r.mentions("too many", "maximum", "limit") && !r.mentions("fail", "attempt", "tries", "incorrect")
+}
+
+// loginFailed returns the error for a reply to USER or PASS.
+func (c *conn) loginFailed(err error) error {
+	r, ok := errors.AsType[*reply](err)
+	if !ok || isBusy(r) || r.class() == transientFailure && r.code != codeInvalidLogin {
+		return c.setupFailed(err, "")
+	}
+	hint := ""
+	switch {
+	case r.code == codeNeedAccount:
+		hint = "; godwit cannot send an account (ACCT)"
+	case c.dataTLS == nil && r.mentions("tls", "ssl", "encrypt", "secure"):
+		hint = "; use ftpes:// or ftps://"
+	}
+	return errcode.Errorf(errcode.Login, "the server refuses the login of %s: %v%s", c.account.user, c.withoutPassword(r), hint)
+}
+
+// withoutPassword hides the password in a reply, because some servers repeat the command.
+func (c *conn) withoutPassword(r *reply) *reply {
+	if c.account.password == "" || c.account.password == anonymousPassword {
+		return r
+	}
+	return &reply{code: r.code, lines: []string{strings.ReplaceAll(r.text(), c.account.password, "***")}}
+}

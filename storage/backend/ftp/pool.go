@@ -1,0 +1,91 @@
+package ftp
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"godwit/panics"
+)
+
+// maxIdle is how many connections are kept for an account.
+const maxIdle = 16
+
+// command runs commands that may be repeated, on a kept connection or on a new one. If they
+// succeed, the caller gives the connection back.
+func (c *Client) command(ctx context.Context, to account, run func(*conn) error) (*conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
+	defer cancel()
+	for {
+		on, err := c.take(to), error(nil)
+		kept := on != nil
+		if !kept {
+			if on, err = c.connect(ctx, to); err != nil {
+				return nil, err
+			}
+		}
+		done := on.within(ctx)
+		err = run(on)
+		// A kept connection may have ended meanwhile.
+		stale := kept && on.lost && !isRefusal(err)
+		if err != nil {
+			on.leave()
+		}
+		if done(); err == nil {
+			return on, nil
+		}
+		if c.give(on); !stale || ctx.Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+// take returns a connection that was kept, nil if there is none.
+func (c *Client) take(to account) *conn {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for n := len(c.idle[to]); n > 0; n-- {
+		on := c.idle[to][n-1]
+		c.idle[to] = c.idle[to][:n-1]
+		if on.idle.Stop() {
+			return on
+		}
+	}
+	delete(c.idle, to)
+	return nil
+}
+
+// give keeps a connection for the next file, if it is of use.
+func (c *Client) give(on *conn) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if on.lost || on.away || len(c.idle[on.account]) >= maxIdle {
+		_ = on.wire.Close()
+		return
+	}
+	on.idle = time.AfterFunc(on.transport.Config().IdleTimeout, panics.Guard(context.Background(), func() { _ = on.wire.Close() }))
+	c.idle[on.account] = append(c.idle[on.account], on)
+}
+
+// release returns a connection to the folder in which the login begins, and gives it back.
+func (c *Client) release(ctx context.Context, on *conn) {
+	if on.away {
+		done := on.withinTime(ctx, closeTimeout)
+		on.leave()
+		done()
+	}
+	c.give(on)
+}
+
+// Close drops the connections that are idle. Bodies that are open stay open.
+func (c *Client) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, kept := range c.idle {
+		for _, on := range kept {
+			on.idle.Stop()
+			_ = on.wire.Close()
+		}
+	}
+	clear(c.idle)
+}

@@ -1,0 +1,76 @@
+package ftp
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// maxBreaks is how often a command may end a connection before it is left out.
+	maxBreaks = 2
+	// quirksLifetime is how long quirks are remembered, and maxServers for how many servers.
+	quirksLifetime = time.Hour
+	maxServers     = 1024
+)
+
+// quirks is what the connections to one server have found out about it. It is safe for concurrent use.
+type quirks struct {
+	since time.Time
+
+	mu sync.Mutex
+	// breaks counts how often a command has ended the connection; it is -1 once the command has had a
+	// reply.
+	breaks map[string]int
+	// pasvFirst: PASV has worked where EPSV has not.
+	pasvFirst bool
+}
+
+// quirksOf returns the quirks of an account's server.
+func (c *Client) quirksOf(to account) *quirks {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	q := c.quirks[to]
+	if q == nil || time.Since(q.since) > quirksLifetime {
+		if len(c.quirks) >= maxServers {
+			clear(c.quirks)
+		}
+		q = &quirks{since: time.Now(), breaks: map[string]int{}}
+		c.quirks[to] = q
+	}
+	return q
+}
+
+// record notes whether a command has ended the connection.
+func (q *quirks) record(command string, broke bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if !broke {
+		q.breaks[command] = -1
+	} else if q.breaks[command] >= 0 {
+		q.breaks[command]++
+	}
+}
+
+// breaksOn reports whether a command has ended every connection that it was sent on.
+func (q *quirks) breaksOn(command string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.breaks[command] >= maxBreaks
+}
+
+// passiveCommands returns the commands that ask for a data connection, in the order to try them.
+func (q *quirks) passiveCommands() [2]string {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.pasvFirst {
+		return [2]string{"PASV", "EPSV"}
+	}
+	return [2]string{"EPSV", "PASV"}
+}
+
+// prefer makes one of the passive commands the first to try.
+func (q *quirks) prefer(command string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.pasvFirst = command == "PASV"
+}

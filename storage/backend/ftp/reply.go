@@ -1,0 +1,212 @@
+package ftp
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/transfer/chars"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+)
+
+// The reply codes that mean more than their class (RFC 959, section 4.2).
+const (
+	codeOK                = 200
+	codeNeedAccount       = 332
+	codeClosing           = 421
+	codeNoDataConnection  = 425
+	codeFileBusy          = 450
+	codeNoSpace           = 452
+	codeUnknownCommand    = 500
+	codeNotImplemented    = 502
+	codeNotLoggedIn       = 530
+	codeFileUnavailable   = 550
+	codePageTypeUnknown   = 551
+	codeStorageAllocation = 552
+)
+
+// The classes of replies: the first digit of a code.
+const (
+	preliminary = iota + 1
+	completed
+	intermediate
+	transientFailure
+	permanentFailure
+)
+
+// maxReply bounds a reply in bytes, and maxQuote the part of it that a message quotes.
+const (
+	maxReply = 256 << 10
+	maxQuote = 200
+)
+
+// reply is a reply of a server. As an error it is a reply that the command did not expect.
+type reply struct {
+	code int
+	// lines have no codes.
+	lines []string
+}
+
+func (r *reply) class() int { return r.code / 100 }
+
+func (r *reply) text() string { return strings.Join(r.lines, "\n") }
+
+// Error quotes the reply.
+func (r *reply) Error() string {
+	text := strings.Join(strings.Fields(r.text()), " ")
+	return chars.Printable(strings.TrimSpace(fmt.Sprintf("%d %.*s", r.code, maxQuote, text)))
+}
+
+// codeOf returns the code of the reply in an error, and 0 for any other error.
+func codeOf(err error) int {
+	if r, ok := errors.AsType[*reply](err); ok {
+		return r.code
+	}
+	return 0
+}
+
+// isRefusal reports whether the server has refused a command and keeps the connection.
+func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != codeClosing }
+
+// isPermanent reports whether the server has refused a command for good.
+func isPermanent(err error) bool { return codeOf(err)/100 == permanentFailure }
+
+// readReply reads the next reply. Like curl, it skips lines without a code before a reply, and lets
+// another code of the same class end a reply of several lines.
+func readReply(in *bufio.Reader) (*reply, error) {
+	r, line := &reply{}, []byte(nil)
+	for size := 0; ; {
+		fragment, err := in.ReadSlice('\n')
+		if size += len(fragment); size > maxReply {
+			return nil, errcode.Errorf(errcode.Status, "a reply of the FTP server is longer than %d bytes", maxReply)
+		}
+		if line = append(line, fragment...); errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		code, last, text := cutCode(strings.TrimRight(string(line), "\r\n"))
+		switch line = line[:0]; {
+		case r.code == 0 && code == 0 && (strings.HasPrefix(text, "SSH-") || strings.HasPrefix(text, "HTTP/")):
+			return nil, errcode.Errorf(errcode.Status, "the server does not speak FTP on this port; it sends %.40q", text)
+		case r.code == 0 && code == 0:
+			continue
+		case r.code == 0:
+			r.code = code
+		}
+		if r.lines = append(r.lines, text); last && code/100 == r.class() {
+			return r, nil
+		}
+	}
+}
+
+// cutCode splits a line of a reply. The code is 0 if the line has none; last reports whether the line
+// can end a reply.
+func cutCode(line string) (code int, last bool, text string) {
+	if len(line) < 3 || len(line) > 3 && line[3] != ' ' && line[3] != '-' {
+		return 0, false, line
+	}
+	code, err := strconv.Atoi(line[:3])
+	if err != nil || code/100 < preliminary || code/100 > permanentFailure {
+		return 0, false, line
+	}
+	return code, !strings.HasPrefix(line[3:], "-"), line[min(len(line), 4):]
+}
+
+var (
+	// passivePort matches the port in a reply to EPSV, "(|||1234|)", or to PASV, "h1,h2,h3,h4,p1,p2".
+	passivePort = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\([^\d\s]{3}(\d+)[^\d\s]\)|(?:\d+, ?){4}(\d{1,3}), ?(\d{1,3})\b`)
+	})
+	// announcedSize matches the usual preliminary reply to RETR: "150 Opening ... (1234 bytes)".
+	announcedSize = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`.*\((\d+) [Bb]ytes\)`) })
+)
+
+// port returns the port in a reply to EPSV or PASV, or 0. The address in the reply is never used.
+func (r *reply) port() int {
+	m := passivePort().FindStringSubmatch(r.text())
+	if m == nil {
+		return 0
+	}
+	if port, err := strconv.ParseUint(m[1], 10, 16); err == nil {
+		return int(port)
+	}
+	high, err := strconv.ParseUint(m[2], 10, 8)
+	low, err2 := strconv.ParseUint(m[3], 10, 8)
+	if err != nil || err2 != nil {
+		return 0
+	}
+	return int(high<<8 | low)
+}
+
+// announced returns the size in a preliminary reply to RETR, or content.UnknownSize.
+func (r *reply) announced() int64 {
+	if m := announcedSize().FindStringSubmatch(r.text()); m != nil {
+		return parseSize(m[1])
+	}
+	return content.UnknownSize
+}
+
+// size returns the size in a reply to SIZE, or content.UnknownSize.
+func (r *reply) size() int64 { return parseSize(r.value()) }
+
+// modified returns the time in a reply to MDTM in whole seconds, or the zero time.
+func (r *reply) modified() time.Time {
+	modified, err := time.Parse(timeLayout, r.value())
+	if err != nil {
+		return time.Time{}
+	}
+	return modified.Truncate(time.Second)
+}
+
+// timeLayout is the format of times in UTC (RFC 3659, section 2.3).
+const timeLayout = "20060102150405"
+
+// value returns the first word of the last line.
+func (r *reply) value() string {
+	word, _, _ := strings.Cut(strings.TrimSpace(r.lines[len(r.lines)-1]), " ")
+	return word
+}
+
+// folder returns the quoted path in a reply to PWD, or "".
+func (r *reply) folder() string {
+	_, rest, _ := strings.Cut(r.text(), `"`)
+	for name := ""; ; {
+		part, after, closed := strings.Cut(rest, `"`)
+		if !closed {
+			return ""
+		}
+		var doubled bool
+		if rest, doubled = strings.CutPrefix(after, `"`); !doubled {
+			return name + part
+		}
+		name += part + `"`
+	}
+}
+
+// offers reports whether a reply to FEAT names a feature.
+func (r *reply) offers(feature string) bool {
+	for _, line := range r.lines {
+		if name, _, _ := strings.Cut(strings.TrimSpace(line), " "); strings.EqualFold(name, feature) {
+			return true
+		}
+	}
+	return false
+}
+
+// mentions reports whether the reply contains one of the phrases, which are in lower case.
+func (r *reply) mentions(phrases ...string) bool {
+	text := strings.ToLower(r.text())
+	for _, phrase := range phrases {
+		if strings.Contains(text, phrase) {
+			return true
+		}
+	}
+	return false
+}

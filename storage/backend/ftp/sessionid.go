@@ -1,0 +1,153 @@
+package ftp
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"net"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/cryptobyte"
+)
+
+// A TLS 1.2 session is resumed by a ticket or by its session ID (RFC 5246, section 7.3). Package
+// crypto/tls keeps only sessions that have a ticket, and ProFTPD issues none by default. This file
+// supplies the two things that are missing: the state of the session, and its ID in the ClientHello.
+// It relies on two details of crypto/tls, which the tests check: the encoding of a tls.SessionState,
+// and the order in which a handshake draws random numbers. The handshake itself and all its checks
+// remain those of crypto/tls.
+
+const (
+	// sessionIDSize is the only size of a session ID that crypto/tls sends.
+	sessionIDSize = 32
+	// recordedSize is how many bytes of a server are recorded, enough for a ServerHello.
+	recordedSize = 1024
+
+	recordHandshake      = 22
+	typeServerHello      = 2
+	extendedMasterSecret = 23
+	clientSessionState   = 2
+)
+
+// handshakeRecord is a connection that records what is needed to resume its session.
+type handshakeRecord struct {
+	net.Conn
+	received []byte
+	// keyLog gets the master secret, as a line "CLIENT_RANDOM <random> <secret>".
+	keyLog bytes.Buffer
+}
+
+// Read implements io.Reader.
+func (h *handshakeRecord) Read(p []byte) (int, error) {
+	n, err := h.Conn.Read(p)
+	h.received = append(h.received, p[:min(n, recordedSize-len(h.received))]...)
+	return n, err
+}
+
+// resumeByID returns a function that makes the configuration for one connection that resumes the
+// recorded session, or nil if the session cannot be resumed.
+func (h *handshakeRecord) resumeByID(base *tls.Config, state tls.ConnectionState) func() *tls.Config {
+	id, extended := parseServerHello(h.received)
+	logged := strings.Fields(h.keyLog.String())
+	if len(id) != sessionIDSize || len(logged) != 3 {
+		return nil
+	}
+	secret, err := hex.DecodeString(logged[2])
+	if err != nil {
+		return nil
+	}
+	session, err := restoreSession(state, secret, extended)
+	if err != nil {
+		return nil
+	}
+	return func() *tls.Config {
+		cache := &lastSession{}
+		cache.Store(session)
+		config := base.Clone()
+		config.MaxVersion, config.ClientSessionCache, config.Rand = state.Version, cache, &sessionIDSource{id: id}
+		return config
+	}
+}
+
+// parseServerHello returns the session ID in the first bytes of a server, nil if there is none, and
+// whether the session has an extended master secret (RFC 7627).
+func parseServerHello(received cryptobyte.String) (id []byte, extended bool) {
+	const version, length, random, cipherSuite, compression = 2, 2, 32, 2, 1
+	var record, message uint8
+	var hello, sessionID, extensions cryptobyte.String
+	if !received.ReadUint8(&record) || record != recordHandshake || !received.Skip(version+length) ||
+		!received.ReadUint8(&message) || message != typeServerHello || !received.ReadUint24LengthPrefixed(&hello) ||
+		!hello.Skip(version+random) || !hello.ReadUint8LengthPrefixed(&sessionID) || !hello.Skip(cipherSuite+compression) {
+		return nil, false
+	}
+	for more := hello.ReadUint16LengthPrefixed(&extensions); more && !extended; {
+		var kind uint16
+		var value cryptobyte.String
+		more = extensions.ReadUint16(&kind) && extensions.ReadUint16LengthPrefixed(&value)
+		extended = more && kind == extendedMasterSecret
+	}
+	return sessionID, extended
+}
+
+// restoreSession returns a session without a ticket. The format is described at [tls.SessionState].
+func restoreSession(state tls.ConnectionState, secret []byte, extended bool) (*tls.ClientSessionState, error) {
+	var b cryptobyte.Builder
+	addCertificate := func(b *cryptobyte.Builder, c *x509.Certificate) {
+		b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes(c.Raw) })
+	}
+	b.AddUint16(state.Version)
+	b.AddUint8(clientSessionState)
+	b.AddUint16(state.CipherSuite)
+	b.AddUint64(uint64(time.Now().Unix()))
+	b.AddUint8LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes(secret) })
+	b.AddUint24(0) // no extra data
+	if extended {
+		b.AddUint8(1)
+	} else {
+		b.AddUint8(0)
+	}
+	b.AddUint8(0) // no early data
+	b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) {
+		for _, c := range state.PeerCertificates {
+			addCertificate(b, c)
+			b.AddUint16(0) // no extensions
+		}
+	})
+	b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) {
+		for _, chain := range state.VerifiedChains {
+			b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) {
+				for _, c := range chain[1:] {
+					addCertificate(b, c)
+				}
+			})
+		}
+	})
+	b.AddUint16(uint16(state.CurveID))
+	encoded, err := b.Bytes()
+	if err != nil {
+		return nil, err
+	}
+	session, err := tls.ParseSessionState(encoded)
+	if err != nil {
+		return nil, err
+	}
+	return tls.NewResumptionState(nil, session)
+}
+
+// sessionIDSource is the source of random numbers for one handshake. A client first draws its random
+// value, and then a session ID, which is public and need not be random.
+type sessionIDSource struct {
+	id    []byte
+	reads int
+}
+
+// Read implements io.Reader.
+func (s *sessionIDSource) Read(p []byte) (int, error) {
+	if s.reads++; s.reads == 2 && len(p) == len(s.id) {
+		return copy(p, s.id), nil
+	}
+	return rand.Read(p)
+}

@@ -1,0 +1,52 @@
+package ftp
+
+import (
+	"bufio"
+	"crypto/tls"
+	"sync/atomic"
+)
+
+// startTLS secures the control connection. Many servers accept a data connection only if it resumes
+// the session of the control connection, which proves that both come from the same client.
+func (c *conn) startTLS() error {
+	config, err := c.transport.TLS(c.account.network, c.account.host)
+	if err != nil {
+		return err
+	}
+	tickets := &lastSession{}
+	config.ClientSessionCache = tickets
+	record := &handshakeRecord{Conn: c.wire}
+	control := config.Clone()
+	control.KeyLogWriter = &record.keyLog
+	secured := tls.Client(record, control)
+	if err := secured.HandshakeContext(c.ctx); err != nil {
+		return err
+	}
+	c.out, c.in = secured, bufio.NewReader(secured) // what was sent in the clear is dropped
+	c.dataTLS = func() *tls.Config { return config }
+	if state := secured.ConnectionState(); state.Version < tls.VersionTLS13 && tickets.Load() == nil {
+		if resume := record.resumeByID(config, state); resume != nil {
+			c.dataTLS = resume
+		}
+	}
+	return nil
+}
+
+// lastSession is a [tls.ClientSessionCache] for one server. It keeps its session after a failed
+// handshake, which is normal for the data connection of a refused command.
+type lastSession struct {
+	atomic.Pointer[tls.ClientSessionState]
+}
+
+// Get implements [tls.ClientSessionCache].
+func (s *lastSession) Get(string) (*tls.ClientSessionState, bool) {
+	session := s.Load()
+	return session, session != nil
+}
+
+// Put implements [tls.ClientSessionCache].
+func (s *lastSession) Put(_ string, session *tls.ClientSessionState) {
+	if session != nil {
+		s.Store(session)
+	}
+}
