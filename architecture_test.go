@@ -168,6 +168,8 @@ var owners = map[string][]string{
 	"github.com/chromedp":                 {}, // of tests alone
 	"github.com/pkg/sftp":                 {"storage/backend/sftp"},
 	"go.opentelemetry.io/otel":            {"actors", "node/otlp"},
+	"github.com/coreos/go-oidc":           {"node/issuers"},
+	"github.com/go-jose":                  {"node/issuers"},
 	"github.com/aws":                      {"storage/s3"},
 }
 

@@ -32,6 +32,7 @@ var notPlaces = map[string]string{
 	"storage/backend/web/autoindex/json.go info":     "the type of an entry",
 	"storage/s3/client.go newCore":                   "the address of an S3 server",
 	"storage/s3/config.go endpoint":                  "the address of an S3 server",
+	"node/config/issuers.go IsProtectedURL":          "an OIDC issuer",
 	"node/config/statestore.go ParseStateStore":      "the state store",
 	"storage/s3/url.go ParseURL":                     "the state store",
 }

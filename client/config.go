@@ -41,6 +41,12 @@ type Config struct {
 	Servers []string
 	// Token is sent as a bearer token when not empty.
 	Token string
+	// TokenFunc, if not nil, returns the token for each request in place of Token, for tokens that
+	// are replaced while the client is in use. Its error fails the call.
+	TokenFunc func(context.Context) (string, error)
+	// Namespace is where all calls work. It may be empty for a token of one namespace, and for the
+	// namespace "default".
+	Namespace string
 	// TLS configures https; nil means the system's roots. Unused with HTTPClient.
 	TLS *tls.Config
 	// HTTPClient sends the requests; nil means one made for this client.
@@ -75,9 +81,10 @@ func (c Config) withDefaults() Config {
 		c.HTTPClient = newHTTPClient(c.TLS, c.connectTimeout())
 	}
 	c.HTTPClient = traced{next: c.HTTPClient}
-	if c.Token != "" {
-		c.HTTPClient = bearer{next: c.HTTPClient, token: c.Token}
+	if token := c.Token; c.TokenFunc == nil {
+		c.TokenFunc = func(context.Context) (string, error) { return token, nil }
 	}
+	c.HTTPClient = identified{next: c.HTTPClient, token: c.TokenFunc, namespace: c.Namespace}
 	return c
 }
 
@@ -183,13 +190,26 @@ func (t traced) Do(r *http.Request) (*http.Response, error) {
 	return t.next.Do(r)
 }
 
-// bearer adds the token to each request.
-type bearer struct {
-	next  connect.HTTPClient
-	token string
+// identified adds the token and the namespace to each request.
+type identified struct {
+	next      connect.HTTPClient
+	token     func(context.Context) (string, error)
+	namespace string
 }
 
-func (b bearer) Do(r *http.Request) (*http.Response, error) {
-	r.Header.Set("Authorization", "Bearer "+b.token)
-	return b.next.Do(r)
+func (i identified) Do(r *http.Request) (*http.Response, error) {
+	token, err := i.token(r.Context())
+	if err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close() // as a transport does
+		}
+		return nil, connect.NewError(connect.CodeUnauthenticated, fmt.Errorf("no token: %w", err))
+	}
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	if i.namespace != "" {
+		r.Header.Set("Godwit-Namespace", i.namespace)
+	}
+	return i.next.Do(r)
 }

@@ -33,7 +33,7 @@ const (
 // Finding is one thing that Doctor looked at.
 type Finding struct {
 	// Area is what was looked at: "configuration", "addresses", "data dir", "state store", "remotes",
-	// "objects in …" or "files in …".
+	// "teams", "objects in …" or "files in …".
 	Area string `json:"area"`
 	// Check is the single check within it.
 	Check    string   `json:"check"`
@@ -210,6 +210,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		d.features(area, state.Dir)
 	}
 	d.remotes(cfg, state, records)
+	d.teams(cfg, records)
 }
 
 func (d *doctor) fileRoots(cfg config.Config) {

@@ -108,6 +108,10 @@ func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]
 	if kind == kindHello {
 		return m.node.onHello(body)
 	}
+	if kind == kindTeams {
+		_ = m.node.teams.Reload(ctx) // the node reads the record again when it needs it
+		return nil, nil
+	}
 	if system := m.system.Load(); system != nil {
 		return system.Serve(ctx, from, kind, body)
 	}

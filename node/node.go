@@ -23,15 +23,18 @@ import (
 	"godwit/internal/network/egress"
 	"godwit/internal/webhook"
 	"godwit/node/access"
+	"godwit/node/audit"
 	"godwit/node/callers"
 	"godwit/node/config"
 	"godwit/node/gate"
+	"godwit/node/issuers"
 	"godwit/node/metrics"
 	"godwit/node/otlp"
 	"godwit/node/remotes"
 	"godwit/node/secret"
 	"godwit/node/shortage"
 	"godwit/node/statestore"
+	"godwit/node/teams"
 	"godwit/node/tlsconfig"
 	"godwit/storage"
 	"godwit/storage/backend"
@@ -76,6 +79,10 @@ type Node struct {
 	callers   *callers.Registry
 	remotes   *remotes.Registry
 	shortages *shortage.Watcher
+	// teams is nil for the node of a command, audit for a node without an audit log.
+	teams   *teams.Registry
+	issuers issuers.Set
+	audit   *audit.Log
 	// traces is nil when none are exported.
 	traces    *otlp.Provider
 	gossipKey []byte
@@ -137,7 +144,7 @@ func newNode(cfg config.Config, r role) (*Node, error) {
 	n.links.Set(limits)
 	n.shortages = shortage.New(cfg, n.links.Recheck)
 	n.traces = otlp.Open(cfg.Name, cfg.Version, cfg.Logger)
-	for _, open := range []func() error{n.openSecrets, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAPI} {
+	for _, open := range []func() error{n.openSecrets, n.openTeams, n.openStores, n.openSource, n.openCallers, n.openTaskActions, n.openAudit, n.openAPI} {
 		if err := open(); err != nil {
 			n.traces.Close()
 			return nil, err
@@ -185,7 +192,7 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 		Private: []string{
 			n.state.Dir, filepath.Join(n.cfg.DataDir, secret.KeyFile),
 			filepath.Join(n.cfg.DataDir, lockFile), filepath.Join(n.cfg.DataDir, serveLock), filepath.Join(n.cfg.DataDir, crashFile),
-			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File,
+			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
 	if !n.role.foreground {
@@ -266,6 +273,10 @@ func (n *Node) Run(ctx context.Context) error {
 		n.stopRecordingCrashes()
 	}
 	n.backends.Close()
+	if n.teams != nil {
+		n.teams.Close()
+	}
+	err = errors.Join(err, n.audit.Close())
 	n.traces.Close()
 	if closer, ok := n.records.(io.Closer); ok {
 		err = errors.Join(err, closer.Close())
@@ -351,7 +362,7 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	return n.startMember(ctx, cfg, clusterID)
 }
 
-// checkRecords checks the state store and returns the id of its cluster.
+// checkRecords checks the state store, reads the namespaces, and returns the id of its cluster.
 func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	check := statestore.CheckReliable
 	if n.role.foreground {
@@ -360,6 +371,9 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	err = n.awaitStore(ctx, func() error {
 		if err = check(ctx, n.records); err == nil {
 			clusterID, err = record.CheckCluster(ctx, n.records)
+		}
+		if err == nil && n.teams != nil {
+			err = n.teams.Open(ctx, n.remotes.Records)
 		}
 		return err
 	})

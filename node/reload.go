@@ -18,7 +18,7 @@ import (
 // nothing to reload leaves the signal alone, which then ends the process.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
-	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil {
+	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil {
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
 	return hangup, func() { signal.Stop(hangup) }
@@ -78,10 +78,10 @@ func unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }
 
-// Reload reads the token file, the certificate and the limits of links again. What cannot be read
-// stays as it was.
+// Reload reads the token file, the certificate and the limits of links again, and reopens the audit
+// log. What cannot be read stays as it was.
 func (n *Node) Reload() error {
-	var failures []error
+	failures := []error{n.audit.Reopen()}
 	if n.tokens != nil {
 		content, err := secret.Read(n.cfg.APITokenFile, secret.OtherBits)
 		if err == nil {

@@ -16,7 +16,8 @@ import (
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site, there.Start, there.Traceparent, there.NoShare = a.Site, a.Start, a.Traceparent, a.NoShare
-	there.Previous = a.Previous // earlier versions do not set it
+	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
+	there.Previous = a.Previous   // earlier versions do not set it
 	if !usesFileServer(a) {
 		// Commands add these from the environment, which earlier versions did not.
 		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy

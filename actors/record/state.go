@@ -94,6 +94,7 @@ func encodeSpec(b *recordpb.Spec, s *request.Spec) *recordpb.Spec {
 	b.LocalSettings, b.IdentitySettings = s.Settings.Local, s.Settings.Identity
 	b.AttentionTtlMs = s.AttentionTTL.Milliseconds()
 	b.Notifications, b.StartTime, b.Traceparent = encodeNotifications(s.Notifications), Timestamp(s.Start), s.Traceparent
+	b.CreatedBy = s.CreatedBy
 	return b
 }
 
@@ -232,6 +233,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 		Notifications: decodeNotifications(b.GetNotifications()),
 		Start:         FromTimestamp(b.GetStartTime()),
 		Traceparent:   b.GetTraceparent(),
+		CreatedBy:     b.GetCreatedBy(),
 	}
 	plainOptions.Decode(&s, b)
 	if b != nil {

@@ -18,6 +18,7 @@ import (
 	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/service"
 	"godwit/cmd/godwit/sets"
+	"godwit/cmd/godwit/teams"
 	"godwit/cmd/godwit/transfers"
 )
 
@@ -85,6 +86,7 @@ interruption or a crash, run the same command again to resume.`,
 	}
 	root.AddCommand(
 		create.NewGet(a), create.NewPut(a), create.NewCopy(a), create.NewSync(a), create.NewLs(a), service.NewServe(a), transfers.New(a), sets.NewGroup(a), sets.NewCompletion(a), sets.NewTask(a), nodes.NewNode(a), nodes.NewLink(a), sets.NewWarm(a), remotes.New(a),
+		teams.NewNamespace(a), teams.NewToken(a), teams.NewBinding(a), teams.NewWhoami(a),
 		nodes.NewHealth(a), service.NewDoctor(a), service.NewState(a), service.NewCerts(a), demo.New(a),
 		newVersion(a), newCompletionScript(a),
 	)

@@ -25,7 +25,7 @@ var bulkActions = map[pb.BulkTransfersRequest_Action]bulk.Job{
 }
 
 func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.BulkTransfersRequest]) (*connect.Response[pb.BulkTransfersResponse], error) {
-	job, err := s.job(req.Msg)
+	job, err := s.job(ctx, req.Msg)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 }
 
 // job translates a request, or refuses it.
-func (s *service) job(req *pb.BulkTransfersRequest) (job bulk.Job, err error) {
+func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bulk.Job, err error) {
 	job, known := bulkActions[req.GetAction()]
 	switch {
 	case !known:
@@ -53,7 +53,7 @@ func (s *service) job(req *pb.BulkTransfersRequest) (job bulk.Job, err error) {
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:
 		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "only a cancel has a reason"}
 	case req.GetAction() == pb.BulkTransfersRequest_CANCEL:
-		if job.Event, err = cancelFor(req.GetReason()); err != nil {
+		if job.Event, err = cancelFor(ctx, req.GetReason()); err != nil {
 			return job, err
 		}
 	}

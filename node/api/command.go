@@ -1,11 +1,14 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"unicode/utf8"
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/caller"
+	"godwit/node/teams"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
@@ -44,21 +47,21 @@ func (s *service) DeleteTransfer(ctx context.Context, req *connect.Request[pb.De
 }
 
 func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.CancelTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	ev, err := cancelFor(req.Msg.GetReason())
+	ev, err := cancelFor(ctx, req.Msg.GetReason())
 	if err != nil {
 		return nil, err
 	}
 	return s.command(ctx, req.Msg.GetId(), ev, "")
 }
 
-// cancelFor is a cancel with its reason.
-func cancelFor(reason string) (transfer.Event, error) {
+// cancelFor is a cancel by the caller, with its reason.
+func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
 		e := errcode.Errorf(errcode.TooLarge, "a reason has at most %d bytes", maxReason)
 		e.Field = "reason"
 		return nil, e
 	}
-	return transfer.Cancel{By: "api", Reason: reason}, nil
+	return transfer.Cancel{By: cmp.Or(caller.Name(ctx), teams.Anonymous), Reason: reason}, nil
 }
 
 func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.UpdateTransferRequest]) (*connect.Response[pb.Transfer], error) {

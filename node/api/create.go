@@ -12,6 +12,7 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -59,6 +60,7 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	if spec.Notifications, e = s.names.ToNotifications(t.GetNotifications(), "transfer.notifications"); e != nil {
 		return nil, e
 	}
+	spec.CreatedBy = caller.Name(ctx)
 	if s.traces {
 		spec.Traceparent = actors.NormalizeTraceparent(header.Get("Traceparent"))
 	}

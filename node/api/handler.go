@@ -8,10 +8,14 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/audit"
+	"godwit/node/auth"
 	"godwit/node/gate"
+	"godwit/node/issuers"
 	"godwit/node/openapi"
 	"godwit/node/rest"
 	"godwit/node/strictjson"
+	"godwit/node/teams"
 	"godwit/node/translate"
 	"godwit/node/ui"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -39,6 +43,11 @@ type Config struct {
 	Commands, Channels func(name string) bool
 	// Tokens are required of clients; nil lets everybody in.
 	Tokens *gate.Tokens
+	// Teams has namespaces and further tokens; nil for a node that has none. Issuers verify OIDC tokens.
+	Teams   *teams.Registry
+	Issuers issuers.Set
+	// Audit may be nil.
+	Audit *audit.Log
 	// Certificates are required of clients too. The server has verified those that
 	// are shown.
 	Certificates bool
@@ -81,17 +90,32 @@ func New(cfg Config) http.Handler {
 		names: translate.Names{Commands: cfg.Commands, Channels: cfg.Channels}, traces: cfg.Traces,
 		closing: cfg.Closing, log: cfg.Logger,
 	}
+	guard := auth.Guard{Tokens: cfg.Tokens, Teams: cfg.Teams, Issuers: cfg.Issuers}
+	guarded := gate.RequireCertificate(cfg.Certificates, guard.Authenticate(routes(cfg, svc, guard)))
+	content := http.HandlerFunc(svc.serveContent)
+
+	open := http.NewServeMux()
+	open.HandleFunc("GET /livez", serveLive)
+	open.Handle("GET /readyz", readiness(cfg.Ready))
+	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started,
+		svc.signed(auth.Linked(content), guard.Authenticate(guard.Authorize(auth.Content, content))))))
+	open.Handle("/", guarded)
+	if cfg.Page != nil {
+		open.Handle("GET "+ui.Path, cfg.Page)
+		open.Handle("GET /{$}", ui.Redirect(guarded))
+	}
+	return cfg.Audit.Handler(gate.EndAfterChunks(gate.GuardBrowser(cfg.LoopbackHosts, open)))
+}
+
+// routes returns the handler for authenticated requests. Every route passes the guard.
+func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
 	options := connect.WithHandlerOptions(
 		connect.WithCodec(strictjson.Codec("json")),
 		connect.WithCodec(strictjson.Codec("json; charset=utf-8")),
 		connect.WithReadMaxBytes(gate.MaxRequest),
-		connect.WithInterceptors(interceptor{svc, cfg.Called}),
+		connect.WithInterceptors(interceptor{svc, cfg.Called}, auth.Interceptor{}),
 		connect.WithRecover(svc.recovered),
 	)
-	open := http.NewServeMux()
-	open.HandleFunc("GET /livez", serveLive)
-	open.Handle("GET /readyz", readiness(cfg.Ready))
-
 	closed := http.NewServeMux()
 	serve := func(path string, make func() http.Handler) {
 		closed.Handle(path, gate.WhenStarted(cfg.Started, onDemand(make)))
@@ -99,7 +123,9 @@ func New(cfg Config) http.Handler {
 	service := func(name string, make func() (string, http.Handler)) {
 		serve("/"+name+"/", func() http.Handler {
 			_, rpc := make()
-			return gate.CheckRequest(rpc)
+			return gate.CheckRequest(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				guard.Authorize(auth.RouteOf(r.URL.Path), rpc).ServeHTTP(w, r)
+			}))
 		})
 	}
 	service(godwitv1connect.TransferServiceName, func() (string, http.Handler) { return godwitv1connect.NewTransferServiceHandler(svc, options) })
@@ -121,24 +147,21 @@ func New(cfg Config) http.Handler {
 			return godwitv1connect.NewWarmServiceHandler(warmService{svc, cfg.Warm}, options)
 		})
 	}
-	serve(rest.Prefix, func() http.Handler { return svc.plain(closed) })
+	if cfg.Teams != nil {
+		service(godwitv1connect.TeamServiceName, func() (string, http.Handler) {
+			return godwitv1connect.NewTeamServiceHandler(teamService{cfg.Teams, cfg.Tokens != nil}, options)
+		})
+	}
+	serve(rest.Prefix, func() http.Handler { return svc.plain(closed, guard) })
 	closed.HandleFunc("/", serveNothing)
-	closed.HandleFunc("GET /openapi.yaml", serveDescription)
+	closed.Handle("GET /openapi.yaml", guard.Authorize(auth.Description, http.HandlerFunc(serveDescription)))
 	if cfg.Metrics != nil {
-		closed.Handle("GET /metrics", cfg.Metrics)
+		closed.Handle("GET /metrics", guard.Authorize(auth.Metrics, cfg.Metrics))
 	}
 	if cfg.Attach {
-		closed.Handle("GET "+AttachPath, attachment(cfg.Closing))
+		closed.Handle("GET "+AttachPath, guard.Authorize(auth.Attach, attachment(cfg.Closing)))
 	}
-	content := http.HandlerFunc(svc.serveContent)
-	open.Handle("GET "+ContentPath, gate.RequireCertificate(cfg.Certificates, gate.WhenStarted(cfg.Started, svc.signed(content, gate.RequireToken(cfg.Tokens, content)))))
-	guarded := gate.RequireCertificate(cfg.Certificates, gate.RequireToken(cfg.Tokens, closed))
-	open.Handle("/", guarded)
-	if cfg.Page != nil {
-		open.Handle("GET "+ui.Path, cfg.Page)
-		open.Handle("GET /{$}", ui.Redirect(guarded))
-	}
-	return gate.EndAfterChunks(gate.GuardBrowser(cfg.LoopbackHosts, open))
+	return closed
 }
 
 // onDemand makes a handler when it is first needed: the node of one command needs few,

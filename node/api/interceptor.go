@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/audit"
 	"godwit/node/gate"
 	"godwit/panics"
 	"godwit/transfer/errcode"
@@ -61,6 +62,8 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 // only the operator may see.
 func (s *service) failure(ctx context.Context, method string, err error) *connect.Error {
 	err = stopped(ctx, err)
+	event := audit.From(ctx)
+	event.Fail(err)
 	var known *errcode.Error
 	if !errors.As(err, &known) {
 		var broken *connect.Error
@@ -69,6 +72,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 		}
 		if ctx.Err() == nil {
 			s.log.ErrorContext(ctx, "API call failed", slog.String("method", method), slog.Any("error", err))
+			event.Fail(&errcode.Error{Code: errcode.Internal})
 		}
 	}
 	out, status := gate.Failure(err)

@@ -1,12 +1,15 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 	"unicode/utf8"
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/caller"
+	"godwit/node/teams"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -35,9 +38,10 @@ func (s *service) OpenLink(ctx context.Context, req *connect.Request[pb.OpenLink
 	if e != nil {
 		return nil, e
 	}
-	if by == "" {
-		by = "api"
+	if name := caller.Name(ctx); name != "" && by != "" {
+		by = name + " (" + by + ")"
 	}
+	by = cmp.Or(by, caller.Name(ctx), teams.Anonymous)
 	opened, err := s.cluster.OpenLink(ctx, req.Msg.GetName(), d, by)
 	if err != nil {
 		return nil, err

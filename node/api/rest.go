@@ -1,16 +1,29 @@
 package api
 
 import (
+	"context"
 	"net/http"
 
+	"godwit/node/audit"
+	"godwit/node/auth"
 	"godwit/node/gate"
 	"godwit/node/rest"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
 // plain serves GET requests by way of the handler of all calls.
-func (s *service) plain(calls http.Handler) http.Handler {
-	gets := rest.New(rest.Config{Calls: calls, Transfers: s, Entries: s.listEntries, Failure: s.failure})
+func (s *service) plain(calls http.Handler, guard auth.Guard) http.Handler {
+	gets := rest.New(rest.Config{
+		Calls: calls, Transfers: s, Failure: s.failure,
+		Authorize: func(procedure string, next http.Handler) http.Handler {
+			return guard.Authorize(auth.RouteOf(procedure), next)
+		},
+		Entries: func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error {
+			audit.From(ctx).Describe(req)
+			return s.listEntries(ctx, req, send)
+		},
+	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := s.untilClosing(r.Context())
 		defer cancel()

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,6 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/auth"
 	"godwit/node/translate"
 	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
@@ -95,10 +97,11 @@ func (s *service) untilClosing(ctx context.Context) (context.Context, context.Ca
 	return ctx, func() { cancel(nil) }
 }
 
-// stopped replaces the error of a stream that ended because the node stops.
+// stopped replaces the error of a call that ended because the node stops or the caller has lost its
+// rights.
 func stopped(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errClosing) {
 		return errClosing
 	}
-	return err
+	return cmp.Or(auth.Revoked(ctx), err)
 }

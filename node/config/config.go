@@ -72,6 +72,9 @@ type Config struct {
 	KnownHosts string `yaml:"known-hosts"`
 	// APITokenFile has the bearer tokens of the API, one a line; without it no token is needed.
 	APITokenFile string `yaml:"api-token-file"`
+	// AuditLog is the file to which changes, reads of content and refusals are appended; "-" is
+	// standard output.
+	AuditLog string `yaml:"audit-log"`
 	// TLSCert and TLSKey are PEM files of the API; TLSCA, when set, is the
 	// authority that clients' certificates must come from.
 	TLSCert string `yaml:"tls-cert"`
@@ -102,6 +105,8 @@ type Config struct {
 	Channels map[string]Channel        `yaml:"channels"`
 	// Links are network links whose limits transfers share, by name.
 	Links map[string]Link `yaml:"links"`
+	// Issuers are the OpenID Connect providers whose tokens are accepted, by name.
+	Issuers map[string]Issuer `yaml:"issuers"`
 
 	// File is the configuration file, and Reload reads it again, for settings that may change
 	// while the node runs; "" and nil without a file.
@@ -199,7 +204,7 @@ func (c Config) Validate() (Config, error) {
 	for _, step := range []func(*Config) error{
 		(*Config).fillNames, (*Config).fillLimits, (*Config).checkAddresses,
 		(*Config).checkRoots, (*Config).checkEgress, (*Config).checkCommands, (*Config).checkChannels, (*Config).checkLinks,
-		(*Config).checkSecrets, (*Config).checkExposure,
+		(*Config).checkIssuers, (*Config).checkSecrets, (*Config).checkExposure,
 	} {
 		if err := step(&c); err != nil {
 			return Config{}, err

@@ -7,6 +7,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/node/audit"
 	"godwit/node/translate"
 	"godwit/transfer/errcode"
 )
@@ -66,6 +67,7 @@ func connectCode(code errcode.Code) connect.Code {
 
 // Refuse answers a request that does not get as far as a handler.
 func Refuse(w http.ResponseWriter, r *http.Request, status int, e *errcode.Error) {
+	audit.From(r.Context()).Fail(e)
 	out, _ := Failure(e)
 	// The body of a refused request may still be on its way.
 	w.Header().Set("Connection", "close")

@@ -82,24 +82,3 @@ func RequireCertificate(required bool, next http.Handler) http.Handler {
 		next.ServeHTTP(w, r)
 	})
 }
-
-// RequireToken lets a request pass when it carries one of the tokens.
-func RequireToken(tokens *Tokens, next http.Handler) http.Handler {
-	if tokens == nil {
-		return next
-	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if q := r.URL.Query(); q.Has("token") || q.Has("access_token") {
-			Refuse(w, r, http.StatusBadRequest,
-				errcode.Errorf(errcode.Auth, "a token belongs in the Authorization header, never in a URL"))
-			return
-		}
-		if !tokens.allow(r.Header["Authorization"]) {
-			w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)
-			Refuse(w, r, http.StatusUnauthorized,
-				errcode.Errorf(errcode.Auth, "send a valid token as Authorization: Bearer …"))
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}

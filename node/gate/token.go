@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"godwit/internal/textfile"
@@ -48,17 +47,9 @@ func (t *Tokens) Replace(content []byte) error {
 	return nil
 }
 
-// allow tells whether the only Authorization header carries a known token. It
-// takes the same time for every wrong token.
-func (t *Tokens) allow(headers []string) bool {
-	if len(headers) != 1 {
-		return false
-	}
-	scheme, token, _ := strings.Cut(headers[0], " ")
-	if !strings.EqualFold(scheme, "Bearer") {
-		return false
-	}
-	got := sha256.Sum256([]byte(strings.TrimSpace(token)))
+// Has reports whether a token is in the set. It takes the same time for every wrong token.
+func (t *Tokens) Has(token string) bool {
+	got := sha256.Sum256([]byte(token))
 	found := 0
 	for _, want := range *t.digests.Load() {
 		found |= subtle.ConstantTimeCompare(got[:], want[:])

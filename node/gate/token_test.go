@@ -8,13 +8,13 @@ func TestTokensAreReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := tokens.Replace([]byte("short")); err == nil || !tokens.allow([]string{"Bearer " + old}) {
+	if err := tokens.Replace([]byte("short")); err == nil || !tokens.Has(old) {
 		t.Fatalf("a bad file must change nothing: %v", err)
 	}
 	if err := tokens.Replace([]byte("another-token-0123456\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	if tokens.allow([]string{"Bearer " + old}) || !tokens.allow([]string{"Bearer another-token-0123456"}) {
+	if tokens.Has(old) || !tokens.Has("another-token-0123456") {
 		t.Fatal("the old token still works, or the new one does not")
 	}
 	for _, bad := range []string{"", "\n# only a comment\n", "tooshort"} {

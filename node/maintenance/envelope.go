@@ -29,6 +29,7 @@ const (
 	kindLink       = "link"
 	kindWarm       = "warm"
 	kindRemote     = "remote"
+	kindTeams      = "teams"
 	kindUnknown    = "unknown"
 )
 
@@ -50,6 +51,8 @@ func parseKey(key string) keyInfo {
 	switch {
 	case key == record.ClusterKey:
 		return keyInfo{kind: kindCluster}
+	case key == record.TeamsKey:
+		return keyInfo{kind: kindTeams}
 	case strings.HasPrefix(key, actors.LeasePrefix):
 		return keyInfo{kind: kindLease, id: strings.TrimPrefix(key, actors.LeasePrefix)}
 	case key == actors.OwnersKey, strings.HasPrefix(key, record.EndedPrefix), strings.HasPrefix(key, probePrefix), strings.HasPrefix(key, pages.Root):
@@ -113,6 +116,12 @@ func checkStored(key string, body []byte) (proto.Message, *fault) {
 		m := &recordpb.Remote{}
 		if proto.Unmarshal(body, m) != nil || m.GetAccount().GetRemote() != info.id {
 			return nil, &fault{why: "it is not readable, or belongs to another remote"}
+		}
+		return m, nil
+	case kindTeams:
+		m, err := record.DecodeTeams(body)
+		if err != nil {
+			return nil, &fault{why: "it is not readable"}
 		}
 		return m, nil
 	case kindProbe, kindMember, kindLink, kindWarm, kindUnknown:

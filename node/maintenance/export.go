@@ -36,7 +36,7 @@ func Export(ctx context.Context, records storage.RecordStore, version string, w 
 	if err := c.record(rec.Key, rec.Body); err != nil {
 		return Summary{}, err
 	}
-	for _, pass := range [][]string{{kindWarm, kindLink}, {kindCompletion}, {kindSync, kindBatch}, {kindTransfer}, {kindGroup}, {kindTask, kindMember, kindRemote, kindUnknown}} {
+	for _, pass := range [][]string{{kindWarm, kindLink}, {kindCompletion}, {kindSync, kindBatch}, {kindTransfer}, {kindGroup}, {kindTask, kindMember, kindRemote, kindTeams, kindUnknown}} {
 		wanted := func(key string) bool { return slices.Contains(pass, parseKey(key).kind) }
 		err := eachRecord(ctx, records, "", wanted, func(one stored) error {
 			if one.readErr != nil || isDamaged(one.Record) {

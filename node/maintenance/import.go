@@ -198,7 +198,7 @@ func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoc
 
 // resetEnvelope gives a record of a shard a new envelope and keeps its body.
 func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
-	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindUnknown {
+	if kind := parseKey(key).kind; kind == kindWarm || kind == kindLink || kind == kindMember || kind == kindRemote || kind == kindTeams || kind == kindUnknown {
 		return body, nil
 	}
 	env, wrong := openEnvelope(body)

@@ -4850,6 +4850,10 @@ components:
         createTime:
           format: date-time
           type: string
+        createdBy:
+          description: 'Output only: the name of the caller who created the transfer, as in Caller. Empty on a server without authentication, and for transfers that a sync, a task or a warm set has created.'
+          readOnly: true
+          type: string
         destination:
           $ref: '#/components/schemas/Endpoint'
         digest:

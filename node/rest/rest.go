@@ -22,6 +22,8 @@ const Prefix = "/v1/"
 type Config struct {
 	// Calls serves the methods of the API.
 	Calls http.Handler
+	// Authorize lets only the callers who may call a procedure reach next.
+	Authorize func(procedure string, next http.Handler) http.Handler
 	// Transfers are what can be watched.
 	Transfers Transfers
 	// Entries calls send for each entry of a listing.
@@ -68,7 +70,7 @@ func New(cfg Config) http.Handler {
 	cfg.Transfers = &cachedTransfers{Transfers: cfg.Transfers, answers: map[string]*cachedAnswer{}}
 	mux := http.NewServeMux()
 	for _, route := range routes {
-		mux.Handle("GET "+route.path, get{cfg, route})
+		mux.Handle("GET "+route.path, cfg.Authorize(route.procedure, get{cfg, route}))
 	}
 	mux.HandleFunc(Prefix, refuseUnknown)
 	return mux

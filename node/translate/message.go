@@ -39,6 +39,7 @@ func ToMessage(snap *record.Snapshot) *pb.Transfer {
 		Etag:         snap.ETag,
 		LimitRate:    spec.RateLimit,
 		Skipped:      st.Skipped,
+		CreatedBy:    spec.CreatedBy,
 		CanceledBy:   st.CanceledBy,
 		CancelReason: st.CancelReason,
 	}

@@ -18,7 +18,7 @@ import (
 var outputOnly = []protoreflect.Name{
 	"status", "pause_reasons", "progress", "owner", "attempts", "response", "error",
 	"create_time", "update_time", "etag", "skipped", "retry_time", "wait_reason", "finish_time",
-	"canceled_by", "cancel_reason", "attempt_history", "acknowledge_time", "attention_deadline", "warnings",
+	"created_by", "canceled_by", "cancel_reason", "attempt_history", "acknowledge_time", "attention_deadline", "warnings",
 }
 
 var plainOptions = protofield.New[request.Spec, *pb.Transfer]()

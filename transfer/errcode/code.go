@@ -113,6 +113,7 @@ const (
 
 	Denied            Code = "auth.denied"
 	AuthExpired       Code = "auth.expired"
+	AuthUnavailable   Code = "auth.unavailable"
 	NamespaceInvalid  Code = "namespace.invalid"
 	NamespaceNotFound Code = "namespace.not_found"
 	NamespaceExists   Code = "namespace.exists"

@@ -107,6 +107,7 @@ var codeTable = [...]Info{
 
 	{Denied, Refused, "FORBIDDEN", exitDenied, 403, "Use a token whose role allows the call; 'godwit whoami' shows the role."},
 	{AuthExpired, Transient, "UNAUTHORIZED", exitDenied, 401, "Open the stream again with a current token."},
+	{AuthUnavailable, Transient, "SERVICE_UNAVAILABLE", exitUnreachable, 503, "Try again later; the log of the node says why the token cannot be checked."},
 	{NamespaceInvalid, Refused, "BAD_REQUEST", exitUsage, 400, "Correct the name or the settings of the namespace."},
 	{NamespaceNotFound, Refused, "NOT_FOUND", exitNotFound, 404, "Check the name: 'godwit namespace ls' lists the namespaces that the token may use."},
 	{NamespaceExists, Refused, "CONFLICT", exitConflict, 409, "Choose another name, or change the namespace with 'godwit namespace set'."},

@@ -141,6 +141,8 @@ type Spec struct {
 	// Traceparent names the trace that it belongs to, as W3C Trace Context writes it; "" for
 	// none.
 	Traceparent string
+	// CreatedBy is the name of the authenticated caller who created the transfer, or "".
+	CreatedBy string
 }
 
 // HasAccount reports whether an end has a remote or its own S3 settings.

@@ -37,7 +37,7 @@ var folderFlags = []string{
 	"header", "user", "load-cookies", "proxy", "no-proxy", "proxy-insecure", "first-byte-timeout", "cacert", "cert", "key", "insecure-tls", "host-key",
 	"source-endpoint-url", "source-profile", "no-sign-request", "request-payer",
 	"retries", "limit-rate", "priority", "cost-policy", "label", "detach", "timeout",
-	"server", "quiet", "no-progress", "output", "data-dir", "log-level", "api-token-file", "tls-key", "tls-cert", "tls-ca",
+	"server", "quiet", "no-progress", "output", "data-dir", "log-level", "api-token-file", "namespace", "tls-key", "tls-cert", "tls-ca",
 }
 
 // singleFileFlag returns the name of a given flag that does not apply to a folder, or "".

@@ -96,6 +96,7 @@ var flagScopes = map[string][]condition{
 	"data-dir":       {withoutServer},
 	"log-level":      {withoutServer},
 	"api-token-file": {withServer},
+	"namespace":      {withServer},
 	"tls-key":        {withServer},
 	"tls-cert":       nil, // networkFlags.load warns, and names --cert
 	"tls-ca":         {{func(u use) bool { return u.server || !u.flags.Changed("cacert") }, "with --cacert and without --server", false}},

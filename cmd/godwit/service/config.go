@@ -40,6 +40,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.StringSliceVar(&c.NoProxy, "no-proxy", nil, "comma-separated `hosts`, domains and networks to reach without the proxy")
 	fs.StringVar(&c.KnownHosts, "known-hosts", config.SystemKnownHosts, "`file` with the host keys of SFTP servers, in the format of known_hosts")
 	fs.StringVar(&c.APITokenFile, "api-token-file", "", "`file` with the API bearer tokens, one per line")
+	fs.StringVar(&c.AuditLog, "audit-log", "", "append a JSON line for each change, read of content and refusal to this `file`; - is standard output")
 	fs.StringVar(&c.TLSCert, "tls-cert", "", "PEM `file` with the TLS certificate of the API")
 	fs.StringVar(&c.TLSKey, "tls-key", "", "PEM `file` with the private key for --tls-cert")
 	fs.StringVar(&c.TLSCA, "tls-ca", "", "require client certificates signed by the CA in this PEM `file`")

@@ -7,8 +7,10 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"godwit/client"
@@ -59,12 +61,15 @@ func (s *Session) leave() error {
 
 // open connects to the servers, or joins the embedded node.
 func (t *Target) open(ctx context.Context, a *cli.App) (*Session, error) {
+	if err := t.checkNamespace(a); err != nil {
+		return nil, err
+	}
 	if len(t.Servers) == 0 {
 		return t.openEmbedded(ctx, a)
 	}
-	cfg := client.Config{Servers: t.Servers}
+	cfg := client.Config{Servers: t.Servers, Namespace: t.namespace}
 	var err error
-	if cfg.Token, err = readToken(t.tokenFile); err != nil {
+	if cfg.TokenFunc, err = tokenSource(t.tokenFile); err != nil {
 		return nil, err
 	}
 	if cfg.TLS, err = t.tlsConfig(); err != nil {
@@ -95,11 +100,24 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	return &Session{Client: c, node: m}, nil
 }
 
-func readToken(file string) (string, error) {
+// tokenSource returns a function that reads the token file for each call, because Kubernetes and CI
+// systems replace short-lived tokens. While the file is missing or empty, and for a pipe, which can be
+// read only once, the function returns the previous token.
+func tokenSource(file string) (func(context.Context) (string, error), error) {
 	if file == "" {
-		return "", nil
+		return nil, nil
 	}
-	return option.Secret("--api-token-file", file)
+	first, err := option.Secret("--api-token-file", file)
+	var last atomic.Pointer[string]
+	last.Store(&first)
+	return func(context.Context) (string, error) {
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() {
+			if token, err := option.Secret("--api-token-file", file); err == nil && token != "" {
+				last.Store(&token)
+			}
+		}
+		return *last.Load(), nil
+	}, err
 }
 
 // copyBuffer is how much of a result is written at a time in bytes.

@@ -12,6 +12,7 @@ import (
 	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/option"
 	"godwit/node/config"
+	"godwit/transfer/namespace"
 )
 
 // Target has the flags that select servers, or the data folder of an embedded node.
@@ -19,6 +20,7 @@ type Target struct {
 	Servers   []string
 	DataDir   string
 	tokenFile string
+	namespace string
 	// CAFile and CertFile are for connections to the servers.
 	CAFile   string
 	CertFile string
@@ -40,9 +42,26 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringSliceVar(&t.Servers, "server", nil, "use the godwit service at this `URL`; repeat for failover")
 	fs.StringVar(&t.tokenFile, "api-token-file", "", "`file` with the API token for the godwit service")
+	fs.StringVarP(&t.namespace, "namespace", "n", "", "`name` of the namespace on the server (default: that of the token, or default)")
 	fs.StringVar(&t.CAFile, "tls-ca", "", "PEM `file` with the CA certificates of the godwit service")
 	fs.StringVar(&t.CertFile, "tls-cert", "", "PEM `file` with a client certificate for the godwit service")
 	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with the private key for --tls-cert")
+}
+
+// checkNamespace refuses --namespace without a server, also because -n means something else to curl,
+// wget and rsync. The variable may stay set for commands without a server.
+func (t *Target) checkNamespace(a *cli.App) error {
+	variable, _ := a.Lookup(option.Variable("namespace"))
+	switch {
+	case t.namespace == "":
+	case len(t.Servers) > 0:
+		if e := namespace.CheckName(t.namespace); e != nil {
+			return failure.Usagef("--namespace (-n): %s", e.Message)
+		}
+	case t.namespace != variable:
+		return failure.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or leave out -n")
+	}
+	return nil
 }
 
 // DataFolder is the absolute data folder.

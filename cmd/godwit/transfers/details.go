@@ -50,6 +50,7 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"updated", terminal.Stamp(t.GetUpdateTime())},
 		{"finished", terminal.Stamp(t.GetFinishTime())},
 		{"acknowledged", terminal.Stamp(t.GetAcknowledgeTime())},
+		{"created by", t.GetCreatedBy()},
 		{"canceled by", strings.TrimSpace(t.GetCanceledBy() + " " + t.GetCancelReason())},
 		{"body", t.GetBodySource().GetUrl()},
 		{"resolver", t.GetResolver().GetUrl()},

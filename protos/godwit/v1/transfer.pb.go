@@ -548,6 +548,9 @@ type Transfer struct {
 	// Output only: who canceled it and why.
 	CanceledBy   string `protobuf:"bytes,37,opt,name=canceled_by,json=canceledBy,proto3" json:"canceled_by,omitempty"`
 	CancelReason string `protobuf:"bytes,38,opt,name=cancel_reason,json=cancelReason,proto3" json:"cancel_reason,omitempty"`
+	// Output only: the name of the caller who created the transfer, as in Caller. Empty on a server
+	// without authentication, and for transfers that a sync, a task or a warm set has created.
+	CreatedBy string `protobuf:"bytes,80,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// Output only: the last requests that opened the source, oldest first.
 	AttemptHistory []*Attempt `protobuf:"bytes,39,rep,name=attempt_history,json=attemptHistory,proto3" json:"attempt_history,omitempty"`
 	// Output only: when its end was acknowledged.
@@ -890,6 +893,13 @@ func (x *Transfer) GetCanceledBy() string {
 func (x *Transfer) GetCancelReason() string {
 	if x != nil {
 		return x.CancelReason
+	}
+	return ""
+}
+
+func (x *Transfer) GetCreatedBy() string {
+	if x != nil {
+		return x.CreatedBy
 	}
 	return ""
 }
@@ -4751,7 +4761,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x86\x17\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa5\x17\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4798,7 +4808,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"finishTime\x12\x1f\n" +
 	"\vcanceled_by\x18% \x01(\tR\n" +
 	"canceledBy\x12#\n" +
-	"\rcancel_reason\x18& \x01(\tR\fcancelReason\x12;\n" +
+	"\rcancel_reason\x18& \x01(\tR\fcancelReason\x12\x1d\n" +
+	"\n" +
+	"created_by\x18P \x01(\tR\tcreatedBy\x12;\n" +
 	"\x0fattempt_history\x18' \x03(\v2\x12.godwit.v1.AttemptR\x0eattemptHistory\x12E\n" +
 	"\x10acknowledge_time\x18( \x01(\v2\x1a.google.protobuf.TimestampR\x0facknowledgeTime\x12.\n" +
 	"\bresolver\x18) \x01(\v2\x12.godwit.v1.WebhookR\bresolver\x12>\n" +

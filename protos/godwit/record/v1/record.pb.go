@@ -1333,6 +1333,8 @@ type Spec struct {
 	StartTime    *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// The trace that the transfer was created in.
 	Traceparent string `protobuf:"bytes,30,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
+	// The name of the caller who created the transfer.
+	CreatedBy string `protobuf:"bytes,80,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// Runs only while a client follows it.
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
@@ -1584,6 +1586,13 @@ func (x *Spec) GetStartTime() *timestamppb.Timestamp {
 func (x *Spec) GetTraceparent() string {
 	if x != nil {
 		return x.Traceparent
+	}
+	return ""
+}
+
+func (x *Spec) GetCreatedBy() string {
+	if x != nil {
+		return x.CreatedBy
 	}
 	return ""
 }
@@ -5155,7 +5164,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xb4\v\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xd3\v\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5192,7 +5201,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\rrandom_access\x18\x1c \x01(\bR\frandomAccess\x129\n" +
 	"\n" +
 	"start_time\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
-	"\vtraceparent\x18\x1e \x01(\tR\vtraceparent\x12%\n" +
+	"\vtraceparent\x18\x1e \x01(\tR\vtraceparent\x12\x1d\n" +
+	"\n" +
+	"created_by\x18P \x01(\tR\tcreatedBy\x12%\n" +
 	"\x0ewhile_attached\x18\x1f \x01(\bR\rwhileAttached\x12\x19\n" +
 	"\bno_share\x18  \x01(\bR\anoShare\x12%\n" +
 	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +

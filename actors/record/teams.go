@@ -1,0 +1,83 @@
+package record
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+// TeamsKey is the key of the record with all namespaces, tokens and bindings.
+const TeamsKey = "teams"
+
+// DecodeTeams decodes the record of teams. It fails with store.corrupt if the record is damaged.
+func DecodeTeams(stored []byte) (*recordpb.Teams, error) {
+	envelope, m := &recordpb.TeamsEnvelope{}, &recordpb.Teams{}
+	err := proto.Unmarshal(stored, envelope)
+	sum := sha256.Sum256(envelope.GetBody())
+	if err != nil || !bytes.Equal(sum[:], envelope.GetChecksum()) || proto.Unmarshal(envelope.GetBody(), m) != nil {
+		return nil, errcode.Errorf(errcode.StoreCorrupt, "the record %q, which has the namespaces and tokens, is damaged; restore it from a backup", TeamsKey)
+	}
+	return m, nil
+}
+
+// Teams reads the record of teams. The message and the version are empty if there is none.
+func (w *Store) Teams(ctx context.Context) (*recordpb.Teams, storage.Version, error) {
+	rec, err := w.Records.Get(ctx, TeamsKey)
+	switch {
+	case storage.KindOf(err) == storage.ErrNotFound:
+		return &recordpb.Teams{}, "", nil
+	case err != nil:
+		return nil, "", StoreError(err)
+	}
+	m, err := DecodeTeams(rec.Body)
+	return m, rec.Version, err
+}
+
+// ChangeTeams changes the record of teams and returns the result. Change may be called several
+// times; its errors are returned. Nothing is written if change leaves the message as it is.
+func (w *Store) ChangeTeams(ctx context.Context, change func(*recordpb.Teams) error) (*recordpb.Teams, error) {
+	var err error
+	for range linkConflicts {
+		before, version, readErr := w.Teams(ctx)
+		if readErr != nil {
+			return nil, readErr
+		}
+		m := proto.CloneOf(before)
+		if err := change(m); err != nil || proto.Equal(m, before) {
+			return m, err
+		}
+		body, encodeErr := encodeTeams(m)
+		if encodeErr != nil {
+			return nil, encodeErr
+		}
+		if _, err = w.WriteOnce(ctx, TeamsKey, version, body); err == nil {
+			return m, nil
+		}
+		if !isWriteConflict(err) {
+			break
+		}
+	}
+	return nil, StoreError(err)
+}
+
+func encodeTeams(m *recordpb.Teams) ([]byte, error) {
+	m.WriteId = hex.EncodeToString(newWriteID())
+	body, err := proto.Marshal(m)
+	if err != nil {
+		return nil, fmt.Errorf("encode the record of teams: %w", err)
+	}
+	sum := sha256.Sum256(body)
+	stored, err := proto.Marshal(&recordpb.TeamsEnvelope{Body: body, Checksum: sum[:]})
+	if len(stored) > storage.MaxRecordSize {
+		return nil, errcode.Errorf(errcode.Quota, "namespaces, tokens and bindings together exceed %d bytes", storage.MaxRecordSize)
+	}
+	return stored, err
+}

@@ -1,0 +1,87 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// Caller returns who the client is to the server: its name, role and namespace.
+func (c *Client) Caller(ctx context.Context) (*pb.Caller, error) {
+	return call[*pb.Caller](ctx, c, operation{name: "identify caller"}, &pb.GetCallerRequest{})
+}
+
+// CreateNamespace creates a namespace. It is idempotent by name, and fails with "namespace.exists" if
+// the namespace has other settings.
+func (c *Client) CreateNamespace(ctx context.Context, n *pb.Namespace) (*pb.Namespace, error) {
+	return call[*pb.Namespace](ctx, c, operation{name: "create namespace", id: n.GetName()}, &pb.CreateNamespaceRequest{Namespace: n})
+}
+
+// Namespace returns a namespace. It fails with "namespace.not_found" if there is none of that name, or
+// if the client may not use it.
+func (c *Client) Namespace(ctx context.Context, name string) (*pb.Namespace, error) {
+	return call[*pb.Namespace](ctx, c, operation{name: "get namespace", id: name}, &pb.GetNamespaceRequest{Name: name})
+}
+
+// Namespaces returns the namespaces that the client may use, in the order of their names.
+func (c *Client) Namespaces(ctx context.Context) ([]*pb.Namespace, error) {
+	list, err := call[*pb.ListNamespacesResponse](ctx, c, operation{name: "list namespaces"}, &pb.ListNamespacesRequest{})
+	return list.GetNamespaces(), err
+}
+
+// UpdateNamespace sets the named fields of a namespace, such as "weight" or "max_running", to those of n.
+func (c *Client) UpdateNamespace(ctx context.Context, n *pb.Namespace, fields ...string) (*pb.Namespace, error) {
+	req := &pb.UpdateNamespaceRequest{Namespace: n, UpdateMask: &fieldmaskpb.FieldMask{Paths: fields}}
+	return call[*pb.Namespace](ctx, c, operation{name: "update namespace", id: n.GetName()}, req)
+}
+
+// DeleteNamespace removes a namespace with its tokens and bindings, but none of its files. It fails
+// with "namespace.in_use" while the namespace owns anything else.
+func (c *Client) DeleteNamespace(ctx context.Context, name string) error {
+	_, err := call[*pb.DeleteNamespaceResponse](ctx, c, operation{name: "delete namespace", id: name}, &pb.DeleteNamespaceRequest{Name: name})
+	return err
+}
+
+// CreateToken creates a token with a role in the client's namespace, or for the cluster if the role
+// is "monitor" or "operator". With a ttl of 0 the token does not expire. Only this result has the secret.
+func (c *Client) CreateToken(ctx context.Context, name, role string, ttl time.Duration) (*pb.Token, error) {
+	req := &pb.CreateTokenRequest{Name: name, Role: role}
+	if ttl != 0 {
+		req.Ttl = durationpb.New(ttl)
+	}
+	return call[*pb.Token](ctx, c, operation{name: "create token", nonIdempotent: true}, req)
+}
+
+// Tokens returns the tokens of the client's namespace. With the role "root" and no [Config.Namespace],
+// it returns all tokens.
+func (c *Client) Tokens(ctx context.Context) ([]*pb.Token, error) {
+	list, err := call[*pb.ListTokensResponse](ctx, c, operation{name: "list tokens"}, &pb.ListTokensRequest{})
+	return list.GetTokens(), err
+}
+
+// RevokeToken removes the token of a name. All nodes refuse the token within 10 seconds.
+func (c *Client) RevokeToken(ctx context.Context, name string) error {
+	_, err := call[*pb.RevokeTokenResponse](ctx, c, operation{name: "revoke token"}, &pb.RevokeTokenRequest{Name: name})
+	return err
+}
+
+// CreateBinding gives a role in the client's namespace to the OIDC tokens that match b. It is idempotent.
+func (c *Client) CreateBinding(ctx context.Context, b *pb.Binding) (*pb.Binding, error) {
+	return call[*pb.Binding](ctx, c, operation{name: "create binding"}, &pb.CreateBindingRequest{Binding: b})
+}
+
+// Bindings selects bindings as [Client.Tokens] selects tokens.
+func (c *Client) Bindings(ctx context.Context) ([]*pb.Binding, error) {
+	list, err := call[*pb.ListBindingsResponse](ctx, c, operation{name: "list bindings"}, &pb.ListBindingsRequest{})
+	return list.GetBindings(), err
+}
+
+// DeleteBinding removes a binding.
+func (c *Client) DeleteBinding(ctx context.Context, id string) error {
+	_, err := call[*pb.DeleteBindingResponse](ctx, c, operation{name: "delete binding", id: id}, &pb.DeleteBindingRequest{Id: id})
+	return err
+}

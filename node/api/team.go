@@ -1,0 +1,148 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"godwit/actors/record"
+	"godwit/node/auth"
+	"godwit/node/teams"
+	"godwit/node/translate"
+	pb "godwit/protos/godwit/v1"
+	"godwit/protos/godwit/v1/godwitv1connect"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+// teamService implements TeamService.
+type teamService struct {
+	teams *teams.Registry
+	// authenticates is false for a node that lets everybody in.
+	authenticates bool
+}
+
+var _ godwitv1connect.TeamServiceHandler = teamService{}
+
+func respond[M any](m *M, err error) (*connect.Response[M], error) {
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(m), nil
+}
+
+func (t teamService) GetCaller(ctx context.Context, _ *connect.Request[pb.GetCallerRequest]) (*connect.Response[pb.Caller], error) {
+	snapshot, err := t.teams.Current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := auth.SessionOf(ctx)
+	return connect.NewResponse(&pb.Caller{
+		Name: s.Name, Role: string(s.Role), Namespace: s.Namespace, Namespaces: selectable(s, snapshot), Methods: s.Methods(), ExpireTime: record.Timestamp(s.Expires),
+	}), nil
+}
+
+func selectable(s auth.Session, snapshot *teams.Snapshot) []string {
+	return slices.DeleteFunc(snapshot.Names(), func(name string) bool { return !s.MaySelect(name) })
+}
+
+func (t teamService) CreateNamespace(ctx context.Context, req *connect.Request[pb.CreateNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
+	return respond(t.teams.CreateNamespace(ctx, req.Msg.GetNamespace()))
+}
+
+func (t teamService) GetNamespace(ctx context.Context, req *connect.Request[pb.GetNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
+	name := req.Msg.GetName()
+	if e := namespace.CheckName(name); e != nil {
+		return nil, e
+	}
+	if !auth.SessionOf(ctx).MaySelect(name) {
+		return nil, teams.NotFound(name)
+	}
+	snapshot, err := t.teams.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return respond(snapshot.Namespace(name))
+}
+
+func (t teamService) ListNamespaces(ctx context.Context, _ *connect.Request[pb.ListNamespacesRequest]) (*connect.Response[pb.ListNamespacesResponse], error) {
+	snapshot, err := t.teams.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out := &pb.ListNamespacesResponse{}
+	for _, name := range selectable(auth.SessionOf(ctx), snapshot) {
+		n, err := snapshot.Namespace(name)
+		if err != nil {
+			return nil, err
+		}
+		out.Namespaces = append(out.Namespaces, n)
+	}
+	return connect.NewResponse(out), nil
+}
+
+func (t teamService) UpdateNamespace(ctx context.Context, req *connect.Request[pb.UpdateNamespaceRequest]) (*connect.Response[pb.Namespace], error) {
+	return respond(t.teams.UpdateNamespace(ctx, req.Msg.GetNamespace(), req.Msg.GetUpdateMask().GetPaths()))
+}
+
+func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[pb.DeleteNamespaceRequest]) (*connect.Response[pb.DeleteNamespaceResponse], error) {
+	return respond(&pb.DeleteNamespaceResponse{}, t.teams.DeleteNamespace(ctx, req.Msg.GetName()))
+}
+
+// changeScope has the tokens and bindings that a call may remove.
+func changeScope(ctx context.Context) teams.Scope {
+	s := auth.SessionOf(ctx)
+	return teams.Scope{Namespace: s.Namespace, Cluster: s.Role == teams.Root}
+}
+
+// listScope is changeScope, but has everything for root unless the call names a namespace.
+func listScope(ctx context.Context) teams.Scope {
+	if s := auth.SessionOf(ctx); s.Role == teams.Root && !s.Explicit {
+		return teams.Scope{Cluster: true}
+	}
+	return changeScope(ctx)
+}
+
+func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.CreateTokenRequest]) (*connect.Response[pb.Token], error) {
+	s := auth.SessionOf(ctx)
+	switch role := teams.Role(req.Msg.GetRole()); {
+	case !t.authenticates:
+		return nil, errcode.Errorf(errcode.TokenInvalid, "this server lets everybody in, so a token would restrict nobody; start the server with --api-token-file")
+	case role.OfCluster() && s.Role != teams.Root:
+		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", s.Name, s.Role)
+	}
+	return respond(t.teams.CreateToken(ctx, s.Namespace, s.Name, req.Msg))
+}
+
+func (t teamService) ListTokens(ctx context.Context, _ *connect.Request[pb.ListTokensRequest]) (*connect.Response[pb.ListTokensResponse], error) {
+	snapshot, err := t.teams.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&pb.ListTokensResponse{Tokens: snapshot.Tokens(listScope(ctx))}), nil
+}
+
+func (t teamService) RevokeToken(ctx context.Context, req *connect.Request[pb.RevokeTokenRequest]) (*connect.Response[pb.RevokeTokenResponse], error) {
+	return respond(&pb.RevokeTokenResponse{}, t.teams.RevokeToken(ctx, changeScope(ctx), req.Msg.GetName()))
+}
+
+func (t teamService) CreateBinding(ctx context.Context, req *connect.Request[pb.CreateBindingRequest]) (*connect.Response[pb.Binding], error) {
+	if req.Msg.GetBinding() == nil {
+		return nil, translate.Missing("binding")
+	}
+	return respond(t.teams.CreateBinding(ctx, auth.SessionOf(ctx).Namespace, req.Msg.GetBinding()))
+}
+
+func (t teamService) ListBindings(ctx context.Context, _ *connect.Request[pb.ListBindingsRequest]) (*connect.Response[pb.ListBindingsResponse], error) {
+	snapshot, err := t.teams.Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(&pb.ListBindingsResponse{Bindings: snapshot.Bindings(listScope(ctx))}), nil
+}
+
+// DeleteBinding finds a binding in any namespace unless the call names one, because ids are unique.
+func (t teamService) DeleteBinding(ctx context.Context, req *connect.Request[pb.DeleteBindingRequest]) (*connect.Response[pb.DeleteBindingResponse], error) {
+	return respond(&pb.DeleteBindingResponse{}, t.teams.DeleteBinding(ctx, listScope(ctx), req.Msg.GetId()))
+}

@@ -1,0 +1,200 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+)
+
+// Kind says why a request is logged. Requests without a kind are not logged.
+type Kind string
+
+// The kinds of lines.
+const (
+	Change  Kind = "change"
+	Read    Kind = "read"
+	Refusal Kind = "refusal"
+)
+
+// maxText bounds each text that a caller can influence, in bytes.
+const maxText = 512
+
+// line is what is written.
+type line struct {
+	Time      time.Time `json:"time"`
+	Node      string    `json:"node"`
+	Kind      Kind      `json:"kind"`
+	Caller    string    `json:"caller,omitempty"`
+	Role      string    `json:"role,omitempty"`
+	Namespace string    `json:"namespace,omitempty"`
+	From      string    `json:"from"`
+	Action    string    `json:"action"`
+	// Targets are the ids or names of records.
+	Targets []string          `json:"targets,omitempty"`
+	Details map[string]string `json:"details,omitempty"`
+	// Result is "ok" or the code of an error, and Cause its message.
+	Result string `json:"result"`
+	Cause  string `json:"cause,omitempty"`
+}
+
+// Event collects what is known about one request. It is safe for concurrent use, and the methods of a
+// nil Event do nothing.
+type Event struct {
+	mu   sync.Mutex
+	line line
+}
+
+type eventKey struct{}
+
+// From returns the event of a request's context, or nil if there is no audit log.
+func From(ctx context.Context) *Event {
+	e, _ := ctx.Value(eventKey{}).(*Event)
+	return e
+}
+
+func (e *Event) update(change func(*line)) {
+	if e != nil {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		change(&e.line)
+	}
+}
+
+func (e *Event) finish() line {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	slices.Sort(e.line.Targets)
+	e.line.Targets = slices.Compact(e.line.Targets)
+	return e.line
+}
+
+// SetCaller records who makes the request.
+func (e *Event) SetCaller(name, role, namespace string) {
+	e.update(func(l *line) { l.Caller, l.Role, l.Namespace = shorten(name), role, shorten(namespace) })
+}
+
+// SetAction records what the request asks for. The kind may be empty.
+func (e *Event) SetAction(action string, kind Kind) {
+	e.update(func(l *line) { l.Action, l.Kind = action, kind })
+}
+
+// AddTarget records the id or name of a record.
+func (e *Event) AddTarget(id string) { e.update(func(l *line) { l.addTargets(id) }) }
+
+// Fail records the error of a request. An error about rights or limits makes the request a refusal.
+func (e *Event) Fail(err error) {
+	e.update(func(l *line) {
+		known, ok := errors.AsType[*errcode.Error](err)
+		if !ok {
+			l.Result = "aborted"
+			return
+		}
+		l.Result, l.Cause = string(known.Code), shorten(known.Message)
+		if status := known.Code.Info().HTTP; status == http.StatusUnauthorized || status == http.StatusForbidden || known.Code == errcode.NamespaceNotFound {
+			l.Kind = Refusal
+		}
+	})
+}
+
+// Describe records what a request or a response is about.
+func (e *Event) Describe(m proto.Message) { e.update(func(l *line) { l.describe(m) }) }
+
+func (l *line) describe(m proto.Message) {
+	if m == nil || !m.ProtoReflect().IsValid() {
+		return
+	}
+	if m, ok := m.(interface{ GetId() string }); ok {
+		l.addTargets(m.GetId())
+	}
+	if m, ok := m.(interface{ GetIds() []string }); ok {
+		l.addTargets(m.GetIds()...)
+	}
+	if m, ok := m.(interface{ GetName() string }); ok {
+		l.addTargets(m.GetName())
+	}
+	if m, ok := m.(interface{ GetRole() string }); ok {
+		l.addDetail("role", m.GetRole())
+	}
+	if m, ok := m.(interface {
+		GetSource() *pb.Endpoint
+		GetDestination() *pb.Endpoint
+	}); ok {
+		l.addPlace("source", m.GetSource().GetUrl())
+		l.addPlace("destination", m.GetDestination().GetUrl())
+	}
+	switch m := m.(type) {
+	case interface{ GetTransfer() *pb.Transfer }:
+		l.describe(m.GetTransfer())
+	case interface{ GetSync() *pb.Sync }:
+		l.describe(m.GetSync())
+	case interface{ GetNamespace() *pb.Namespace }:
+		l.describe(m.GetNamespace())
+	case interface{ GetWarmSet() *pb.WarmSet }:
+		l.describe(m.GetWarmSet())
+	case interface{ GetRemote() *pb.Remote }:
+		l.describe(m.GetRemote())
+	case *pb.CreateTransfersResponse:
+		for _, result := range m.GetResults() {
+			l.addTargets(result.GetTransfer().GetId())
+			l.addDetail("error", result.GetError().GetCode())
+		}
+	case *pb.BulkTransfersRequest:
+		l.addDetail("action", m.GetAction().String())
+		if m.GetDryRun() {
+			l.addDetail("dryRun", "true")
+		}
+	case *pb.ListEntriesRequest:
+		l.addPlace("source", cmp.Or(m.GetUrl(), m.GetPlace().GetUrl()))
+	case *pb.Binding:
+		l.addDetail("issuer", m.GetIssuer())
+		l.addDetail("subject", m.GetSubject())
+		l.addDetail("group", m.GetGroup())
+	}
+}
+
+func (l *line) addTargets(ids ...string) {
+	for _, id := range ids {
+		if id != "" {
+			l.Targets = append(l.Targets, shorten(id))
+		}
+	}
+}
+
+func (l *line) addPlace(key, url string) {
+	if url != "" {
+		l.addDetail(key, locator.RedactURL(url))
+	}
+}
+
+func (l *line) addDetail(key, value string) {
+	if value == "" {
+		return
+	}
+	if l.Details == nil {
+		l.Details = map[string]string{}
+	}
+	l.Details[key] = shorten(value)
+}
+
+// misplaced matches a stored token or a JWT that a caller has put where a name belongs.
+var misplaced = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`gwt_[A-Z2-7]{20,}|eyJ[\w-]+\.eyJ[\w.-]+`) })
+
+// shorten makes a text from a caller fit for the log.
+func shorten(text string) string {
+	if strings.Contains(text, "gwt_") || strings.Contains(text, "eyJ") {
+		text = misplaced().ReplaceAllString(text, "[token]")
+	}
+	return strings.ToValidUTF8(text[:min(len(text), maxText)], "")
+}

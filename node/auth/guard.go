@@ -1,0 +1,190 @@
+// Package auth decides for every route of the API who the caller is, in which namespace the call
+// works, and whether the caller's role allows it. The rules are in rules.go.
+package auth
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"godwit/internal/caller"
+	"godwit/node/audit"
+	"godwit/node/gate"
+	"godwit/node/issuers"
+	"godwit/node/teams"
+	"godwit/transfer/errcode"
+)
+
+// NamespaceHeader selects the namespace of a call.
+const NamespaceHeader = "Godwit-Namespace"
+
+// Guard is safe for concurrent use.
+type Guard struct {
+	// Tokens have the role root. If Tokens is nil, nobody is authenticated and everybody has that role.
+	Tokens *gate.Tokens
+	// Teams is nil for a node that has only the default namespace and no stored tokens.
+	Teams   *teams.Registry
+	Issuers issuers.Set
+}
+
+type identityKey struct{}
+
+// Authenticate refuses requests without a valid token. The handler must pass all routes through
+// [Guard.Authorize].
+func (g Guard) Authenticate(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if q := r.URL.Query(); g.Tokens != nil && (q.Has("token") || q.Has("access_token")) {
+			gate.Refuse(w, r, http.StatusBadRequest, errcode.Errorf(errcode.Auth, "a token belongs in the Authorization header, never in a URL"))
+			return
+		}
+		who, err := g.identify(r.Context(), bearer(r.Header))
+		audit.From(r.Context()).SetCaller(who.Name, "", "")
+		if err != nil {
+			refuse(w, r, err)
+			return
+		}
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), identityKey{}, who)))
+	})
+}
+
+// Authorize refuses authenticated requests that the rule of a route does not allow. The context of
+// the others has the caller and the namespace, and ends when the caller loses the right.
+func (g Guard) Authorize(route string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx := r.Context()
+		who, _ := ctx.Value(identityKey{}).(teams.Identity) // the zero value has no rights
+		s, err := g.decide(ctx, who, r.Header.Values(NamespaceHeader), route)
+		audit.From(ctx).SetCaller(who.Name, string(s.Role), s.Namespace)
+		audit.From(ctx).SetAction(route, rules[route].audit)
+		if id := r.PathValue("id"); id != "" {
+			audit.From(ctx).AddTarget(id)
+		}
+		if err != nil {
+			refuse(w, r, err)
+			return
+		}
+		ctx = caller.WithNamespace(context.WithValue(ctx, sessionKey{}, s), s.Namespace)
+		if g.Tokens == nil {
+			next.ServeHTTP(w, r.WithContext(ctx))
+			return
+		}
+		token := bearer(r.Header)
+		ctx, stop := supervise(caller.WithName(ctx, who.Name), w, func(ctx context.Context) error { return g.recheck(ctx, s, token, route) })
+		defer stop()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
+}
+
+// Linked logs a request for content that a signed link has authorized.
+func Linked(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		event := audit.From(r.Context())
+		event.SetCaller("(signed link)", "", caller.Namespace(r.Context()))
+		event.SetAction(Content, rules[Content].audit)
+		event.AddTarget(r.PathValue("id"))
+		next.ServeHTTP(w, r)
+	})
+}
+
+// bearer returns the token of the only Authorization header, or "".
+func bearer(header http.Header) string {
+	values := header.Values("Authorization")
+	if len(values) != 1 {
+		return ""
+	}
+	scheme, token, _ := strings.Cut(values[0], " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return strings.TrimSpace(token)
+}
+
+var everything = []teams.Grant{{Role: teams.Root}}
+
+// identify returns whom a token identifies. With an error, the identity may still have a name.
+func (g Guard) identify(ctx context.Context, token string) (teams.Identity, error) {
+	switch {
+	case g.Tokens == nil:
+		return teams.Identity{Name: teams.Anonymous, Grants: everything}, nil
+	case g.Tokens.Has(token):
+		return teams.Identity{Name: string(teams.Root), Grants: everything}, nil
+	case g.Teams != nil && strings.HasPrefix(token, teams.TokenPrefix):
+		return g.identifyStored(ctx, token)
+	case g.Teams != nil && issuers.IsJWT(token):
+		return g.identifyOIDC(ctx, token)
+	}
+	return teams.Identity{}, errcode.Errorf(errcode.Auth, "send a valid token as Authorization: Bearer …")
+}
+
+func (g Guard) identifyStored(ctx context.Context, token string) (who teams.Identity, err error) {
+	found, err := g.find(ctx, func(s *teams.Snapshot) (found bool) {
+		who, found = s.Token(token)
+		return found
+	})
+	switch {
+	case err != nil:
+		return who, err
+	case !found:
+		return who, errcode.Errorf(errcode.Auth, "the token is unknown or was revoked")
+	case hasExpired(who):
+		return who, errcode.Errorf(errcode.Auth, "the token expired at %s", who.Expires.UTC().Format(time.RFC3339))
+	}
+	return who, nil
+}
+
+func hasExpired(who teams.Identity) bool {
+	return !who.Expires.IsZero() && !time.Now().Before(who.Expires)
+}
+
+func (g Guard) identifyOIDC(ctx context.Context, token string) (teams.Identity, error) {
+	claims, err := g.Issuers.Verify(ctx, token)
+	if err != nil {
+		return teams.Identity{}, err
+	}
+	who := teams.Identity{Name: claims.Issuer + ":" + claims.Subject, Expires: claims.Expires}
+	found, err := g.find(ctx, func(s *teams.Snapshot) bool {
+		who.Grants = s.Grants(claims.Issuer, claims.Subject, claims.Groups)
+		return len(who.Grants) > 0
+	})
+	if err == nil && !found {
+		err = errcode.Errorf(errcode.Denied, "no binding of issuer %s matches the subject %q or its groups", claims.Issuer, claims.Subject)
+	}
+	return who, err
+}
+
+// find looks for something in the registry, and once more in a newer copy: it may just have been
+// created at another node.
+func (g Guard) find(ctx context.Context, has func(*teams.Snapshot) bool) (bool, error) {
+	s, err := g.Teams.Current(ctx)
+	if err != nil || has(s) {
+		return err == nil, err
+	}
+	s, err = g.Teams.Latest(ctx)
+	return err == nil && has(s), err
+}
+
+// recheck returns why a call in progress must end, or nil.
+func (g Guard) recheck(ctx context.Context, s Session, token, route string) error {
+	who, err := g.identify(ctx, token)
+	switch {
+	case err != nil && hasExpired(s.Identity):
+		return errcode.Errorf(errcode.AuthExpired, "the token has expired during the call")
+	case err != nil:
+		return err
+	}
+	_, err = g.decide(ctx, who, []string{s.Namespace}, route)
+	return err
+}
+
+func refuse(w http.ResponseWriter, r *http.Request, err error) {
+	e, ok := errors.AsType[*errcode.Error](err)
+	if !ok { // the context of the request has ended
+		e = errcode.Errorf(errcode.AuthUnavailable, "the token could not be checked in time")
+	}
+	if e.Code == errcode.Auth {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="godwit"`)
+	}
+	gate.Refuse(w, r, e.Code.Info().HTTP, e)
+}

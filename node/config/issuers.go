@@ -1,0 +1,63 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+
+	"godwit/transfer/request"
+)
+
+// Issuer is an OpenID Connect provider whose tokens the API accepts.
+type Issuer struct {
+	// URL is the value of the claim "iss". The keys are found by discovery below it, unless KeysFile
+	// has them as a JSON Web Key Set.
+	URL      string `yaml:"url"`
+	KeysFile string `yaml:"keys-file"`
+	// Audience must be in the claim "aud".
+	Audience string `yaml:"audience"`
+	// GroupsClaim is the claim with the subject's groups, "groups" by default.
+	GroupsClaim string `yaml:"groups-claim"`
+	// CAFile has the CA certificates for discovery in place of the system's. TokenFile has a bearer
+	// token for discovery, which Kubernetes requires.
+	CAFile    string `yaml:"ca-file"`
+	TokenFile string `yaml:"token-file"`
+}
+
+// IsProtectedURL reports whether nobody on the network can alter the responses from a URL: it is an
+// https URL, or an http URL of this machine.
+func IsProtectedURL(raw string) bool {
+	u, err := url.Parse(raw)
+	return err == nil && u.Host != "" && u.User == nil &&
+		(u.Scheme == "https" || u.Scheme == "http" && IsLoopback(net.JoinHostPort(u.Hostname(), "0")))
+}
+
+func (c *Config) checkIssuers() error {
+	if len(c.Issuers) > 0 && c.APITokenFile == "" {
+		return Errorf("issuers", "needs api-token-file: without it the API authenticates nobody")
+	}
+	c.Issuers = maps.Clone(c.Issuers)
+	names := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(c.Issuers)) {
+		issuer, key := c.Issuers[name], "issuers."+name
+		switch {
+		case request.CheckID(name) != nil:
+			return Errorf(key, "a name has only letters, digits, dots, hyphens and underscores")
+		case issuer.URL == "":
+			return Errorf(key+".url", "is required")
+		case issuer.KeysFile == "" && !IsProtectedURL(issuer.URL):
+			return Errorf(key+".url", "must be an https URL, unless keys-file is given")
+		case names[issuer.URL] != "":
+			return Errorf(key+".url", "is also the URL of issuer %s", names[issuer.URL])
+		case issuer.Audience == "":
+			return Errorf(key+".audience", "is required, so that tokens for other services are refused")
+		case issuer.KeysFile != "" && issuer.CAFile+issuer.TokenFile != "":
+			return Errorf(key+".keys-file", "replaces discovery, so ca-file and token-file have no effect")
+		}
+		issuer.GroupsClaim = cmp.Or(issuer.GroupsClaim, "groups")
+		names[issuer.URL], c.Issuers[name] = name, issuer
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"godwit/actors"
+	"godwit/actors/record"
+	"godwit/node/audit"
+	"godwit/node/config"
+	"godwit/node/issuers"
+	"godwit/node/teams"
+	"godwit/panics"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+)
+
+const (
+	// kindTeams asks a node to read the record of teams again.
+	kindTeams = "teams"
+	// announceTimeout bounds that request.
+	announceTimeout = 3 * time.Second
+)
+
+// openTeams prepares the registry of namespaces and the issuers. The node of a command has neither.
+func (n *Node) openTeams() (err error) {
+	if n.role.foreground {
+		return nil
+	}
+	if n.issuers, err = issuers.New(n.cfg.Issuers, n.cfg.Logger); err != nil {
+		return err
+	}
+	cfg := teamsConfig(n.cfg, n.issuers)
+	cfg.HasRecords = func(context.Context, string) (bool, error) { return true, nil }
+	cfg.Announce = func(ctx context.Context) error { return n.member.announceTeams(ctx) }
+	n.teams = teams.New(cfg)
+	return nil
+}
+
+func teamsConfig(cfg config.Config, issuers issuers.Set) teams.Config {
+	return teams.Config{
+		Roots: cfg.FileRoots, HasIssuer: issuers.Has, Logger: cfg.Logger,
+		HasCommand: func(name string) bool {
+			_, found := cfg.Commands[name]
+			return found
+		},
+	}
+}
+
+func (n *Node) openAudit() (err error) {
+	if n.audit, err = audit.Open(n.cfg.AuditLog, n.cfg.Name, n.cfg.Logger); err != nil {
+		return &config.Error{Key: "audit-log", Message: "cannot be opened", Err: err}
+	}
+	return nil
+}
+
+// announceTeams makes all other members read the record of teams again, and returns the error of one
+// that has not confirmed it. The member may be nil.
+func (m *member) announceTeams(ctx context.Context) error {
+	if m == nil || m.gossip == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
+	defer cancel()
+	var results []<-chan error
+	for _, other := range m.gossip.Topology().Members {
+		if other.Name == m.node.cfg.Name || other.State == "DEAD" {
+			continue
+		}
+		results = append(results, panics.Start(ctx, func() error {
+			_, err := m.Call(ctx, actors.Member{Name: other.Name, Incarnation: other.Incarnation, RemoteAddr: other.RemoteAddr}, kindTeams, nil)
+			switch {
+			case err == nil:
+				return nil
+			case ctx.Err() != nil || errors.Is(err, actors.ErrNotCarriedOut):
+				return errcode.Errorf(errcode.NodeUnreachable, "node %s does not respond, so it is not known whether it supports namespaces", other.Name)
+			}
+			return errcode.Errorf(errcode.NodeOutdated, "node %s runs version %s, which does not support namespaces", other.Name, other.Version)
+		}))
+	}
+	var failure error
+	for _, result := range results {
+		if err := <-result; err != nil {
+			failure = err
+		}
+	}
+	return failure
+}
+
+// teams checks the keys of the issuers, and whether namespaces and bindings fit the configuration.
+func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
+	const area = "teams"
+	set, err := issuers.New(cfg.Issuers, cfg.Logger)
+	if err != nil {
+		d.note(area, "issuers", err, "")
+		return
+	}
+	set.Check(d.ctx, func(name string, err error) {
+		if err != nil {
+			d.add(area, "issuer "+name, SeverityWarning, err.Error())
+			return
+		}
+		d.add(area, "issuer "+name, SeverityOK, "its keys can be read")
+	})
+	m, version, err := (&record.Store{Records: records}).Teams(d.ctx)
+	if err == nil && version == "" {
+		return
+	}
+	problems := teams.Problems(teamsConfig(cfg, set), m, time.Now())
+	if cfg.APITokenFile == "" && len(m.GetTokens()) > 0 {
+		problems = append(problems, "there are tokens with roles, but without api-token-file everybody may do everything")
+	}
+	for _, problem := range problems {
+		d.add(area, "record", SeverityWarning, problem)
+	}
+	if len(problems) == 0 {
+		d.note(area, "record", err, "namespaces, tokens and bindings fit the configuration")
+	}
+}

@@ -1,0 +1,235 @@
+// Package teams keeps the namespaces, tokens and bindings of a cluster.
+//
+// They are one record in the state store, of which each node has a copy. The node that changes the
+// record tells the others. Because that message can be lost, a node also reads the record again
+// while its copy is in use. A node that nobody calls reads nothing.
+package teams
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"godwit/actors/record"
+	"godwit/panics"
+	recordpb "godwit/protos/godwit/record/v1"
+	"godwit/storage"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+)
+
+const (
+	// refreshAge is the age at which a copy that is used for credentials is refreshed in the
+	// background. From maxAge on, calls wait for the refresh; this bounds the delay of a revocation.
+	refreshAge = 4 * time.Second
+	maxAge     = 7 * time.Second
+	// outageAge is how long a copy is trusted while the state store is unavailable.
+	outageAge = 5 * time.Minute
+	// settingsAge is refreshAge for the settings of namespaces.
+	settingsAge = time.Minute
+	// minInterval is the least time between two reads that callers cause, for example with unknown tokens.
+	minInterval = time.Second
+	// patience is how long calls wait for a read while there is a copy to fall back on.
+	patience = 2 * time.Second
+	// storeTimeout bounds one read or change.
+	storeTimeout = 15 * time.Second
+)
+
+// Config connects a registry to its node.
+type Config struct {
+	// Roots are the file roots of the node.
+	Roots []string
+	// HasCommand and HasIssuer report whether the node's configuration has a name.
+	HasCommand, HasIssuer func(name string) bool
+	// HasRecords reports whether a namespace owns anything besides tokens and bindings.
+	HasRecords func(ctx context.Context, ns string) (bool, error)
+	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
+	Announce func(context.Context) error
+	Logger   *slog.Logger
+}
+
+// Registry is safe for concurrent use. It implements [namespace.Directory].
+type Registry struct {
+	cfg     Config
+	records *record.Store
+	// current has a zero read time until Open has succeeded.
+	current atomic.Pointer[Snapshot]
+	// store serializes reads and changes, so that an older copy never replaces a newer one.
+	store *semaphore.Weighted
+
+	// background is the context of refreshes; Close ends it.
+	background context.Context
+	cancel     context.CancelFunc
+
+	mu sync.Mutex
+	// last is the latest refresh, and failed the time at which the latest finished one failed.
+	last   *refresh
+	failed time.Time
+}
+
+// refresh is one read in the background.
+type refresh struct {
+	began time.Time
+	done  chan struct{}
+	// err is set before done is closed.
+	err error
+}
+
+func (f *refresh) running() bool {
+	select {
+	case <-f.done:
+		return false
+	default:
+		return true
+	}
+}
+
+// New returns a registry that has only the default namespace until it is opened.
+func New(cfg Config) *Registry {
+	r := &Registry{cfg: cfg, store: semaphore.NewWeighted(1)}
+	r.background, r.cancel = context.WithCancel(panics.WithLogger(context.Background(), cfg.Logger))
+	r.current.Store(newSnapshot(&recordpb.Teams{}, time.Time{}))
+	return r
+}
+
+// Open reads the record for the first time. It may be called again until it succeeds.
+func (r *Registry) Open(ctx context.Context, records *record.Store) error {
+	r.records = records
+	return r.Reload(ctx)
+}
+
+// Close ends a refresh that is in progress.
+func (r *Registry) Close() {
+	r.cancel()
+	r.mu.Lock()
+	last := r.last
+	r.mu.Unlock()
+	if last != nil {
+		<-last.done
+	}
+}
+
+// Reload reads the record now.
+func (r *Registry) Reload(ctx context.Context) error {
+	// The time limit of a revocation must hold while transfers keep the store busy.
+	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), func(ctx context.Context) (*recordpb.Teams, error) {
+		m, _, err := r.records.Teams(ctx)
+		return m, err
+	})
+}
+
+// replace makes the result of a read or a change the node's copy.
+func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*recordpb.Teams, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	if err := r.store.Acquire(ctx, 1); err != nil {
+		return record.StoreError(err)
+	}
+	defer r.store.Release(1)
+	began := time.Now()
+	m, err := fetch(ctx)
+	if err == nil {
+		r.current.Store(newSnapshot(m, began))
+	}
+	return err
+}
+
+// change changes the record and tells the other nodes.
+func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) error) error {
+	err := r.replace(ctx, func(ctx context.Context) (*recordpb.Teams, error) { return r.records.ChangeTeams(ctx, change) })
+	if err != nil {
+		return err
+	}
+	if err := r.cfg.Announce(context.WithoutCancel(ctx)); err != nil {
+		r.cfg.Logger.WarnContext(ctx, "a node was not told about a change of namespaces or tokens, and will read it later", slog.Any("error", err))
+	}
+	return nil
+}
+
+// startRefresh returns the refresh that is running or very recent, or starts one. Failing reports
+// whether the store has failed a moment ago.
+func (r *Registry) startRefresh() (f *refresh, failing bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	failing = time.Since(r.failed) < refreshAge
+	if r.last != nil && (r.last.running() || time.Since(r.last.began) < minInterval) {
+		return r.last, failing
+	}
+	f = &refresh{began: time.Now(), done: make(chan struct{})}
+	r.last = f
+	panics.Go(r.background, func() {
+		defer close(f.done)
+		f.err = r.Reload(r.background)
+		r.noteResult(f.err)
+	})
+	return f, failing
+}
+
+func (r *Registry) noteResult(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		r.failed = time.Time{}
+		return
+	}
+	if r.failed.IsZero() && r.background.Err() == nil {
+		r.cfg.Logger.Warn("namespaces and tokens cannot be read; the last copy is used", slog.Any("error", err))
+	}
+	r.failed = time.Now()
+}
+
+// Current returns a copy that is recent enough to check credentials. While the copy is in use, that
+// takes no request to the store. It fails if the store has been unavailable for five minutes.
+func (r *Registry) Current(ctx context.Context) (*Snapshot, error) { return r.notOlder(ctx, maxAge) }
+
+// Latest is Current for a caller that has not found what it was looking for: the copy is at most a
+// second old.
+func (r *Registry) Latest(ctx context.Context) (*Snapshot, error) {
+	return r.notOlder(ctx, minInterval)
+}
+
+func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot, error) {
+	s := r.current.Load()
+	age := time.Since(s.read)
+	switch {
+	case s.read.IsZero():
+		return nil, errcode.Errorf(errcode.ShuttingDown, "the node is starting")
+	case age < min(limit, refreshAge):
+		return s, nil
+	}
+	f, failing := r.startRefresh()
+	if age < limit || failing && age < outageAge {
+		return s, nil
+	}
+	var impatient <-chan time.Time
+	if age < outageAge {
+		impatient = time.After(patience - time.Since(f.began))
+	}
+	select {
+	case <-f.done:
+		if f.err != nil && age >= outageAge {
+			return nil, f.err
+		}
+	case <-impatient:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	return r.current.Load(), nil
+}
+
+// Lookup implements [namespace.Directory]. An unknown name and an old copy start a refresh.
+func (r *Registry) Lookup(name string) (namespace.Settings, bool) {
+	s := r.current.Load()
+	settings, found := s.Lookup(name)
+	if age := time.Since(s.read); !s.read.IsZero() && (age >= settingsAge || !found && age >= minInterval) {
+		r.startRefresh()
+	}
+	return settings, found
+}
+
+// All implements [namespace.Directory].
+func (r *Registry) All() []namespace.Settings { return r.current.Load().settings }
