@@ -4,8 +4,11 @@ import (
 	"context"
 
 	"godwit/actors/internal/job"
+	"godwit/internal/caller"
 	"godwit/internal/webhook"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -22,8 +25,29 @@ type Access interface {
 	CheckTask(spec *task.Spec) *errcode.Error
 }
 
-// Access returns the rules of the System, so that a template can be refused before it is used.
-func (s *System) Access() Access { return s.cfg.Access }
+// Scopes has what the work of each namespace may use at present. Its methods must be safe for concurrent
+// use and must not block.
+type Scopes interface {
+	// Access returns the rules of a namespace.
+	Access(ns string) Access
+	// Backends returns backends that reach only what those rules allow.
+	Backends(ns string) *backend.Resolver
+}
+
+// accessOf returns the rules for the record with a qualified id.
+func (c *Config) accessOf(id string) Access { return c.accessIn(namespace.Of(id)) }
+
+// accessIn returns the rules of a namespace.
+func (c *Config) accessIn(ns string) Access {
+	if c.Scopes == nil {
+		return c.Access
+	}
+	return c.Scopes.Access(ns)
+}
+
+func (c *Config) checkTask(ns string, spec *task.Spec) *errcode.Error {
+	return c.accessIn(ns).CheckTask(spec)
+}
 
 // checkNewURL checks the URL of a change, which is nil if the URL stays the same.
 func checkNewURL(rules Access, url *string) *errcode.Error {
@@ -36,7 +60,7 @@ func checkNewURL(rules Access, url *string) *errcode.Error {
 // checkedResolver refuses the URLs from a resolver that a user could not have set.
 type checkedResolver struct {
 	resolver job.Resolver
-	rules    Access
+	rules    func(ns string) Access
 }
 
 // Resolve implements job.Resolver.
@@ -45,7 +69,7 @@ func (r checkedResolver) Resolve(ctx context.Context, question webhook.Delivery)
 	if err != nil {
 		return found, err
 	}
-	if e := checkNewURL(r.rules, found.URL); e != nil {
+	if e := checkNewURL(r.rules(caller.Namespace(ctx)), found.URL); e != nil {
 		return webhook.Resolution{}, e
 	}
 	return found, nil

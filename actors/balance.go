@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 )
 
 // balancer places new and waiting work on the nodes with most room.
@@ -70,8 +71,8 @@ func (bl *balancer) giveShards(ctx context.Context, gifts []admission.Gift) (ref
 	return refused
 }
 
-// NewID returns an id for a new transfer. In a cluster, its shard belongs to the node with most
-// room.
+// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, its shard belongs
+// to the node with most room.
 func (bl *balancer) NewID(ctx context.Context) string {
 	id := ulid.Make().String()
 	if r := bl.routes.Load(); r == nil || len(r.topology.Members) < 2 {
@@ -82,7 +83,7 @@ func (bl *balancer) NewID(ctx context.Context) string {
 		return id
 	}
 	// The attempts are limited because the node may have no shards yet.
-	for i := 0; i < record.Shards && bl.owners.Owner(record.ShardOf(id)).Node != placed.Node; i++ {
+	for i := 0; i < record.Shards && bl.owners.Owner(record.ShardOf(caller.Qualify(ctx, id))).Node != placed.Node; i++ {
 		id = ulid.Make().String()
 	}
 	return id

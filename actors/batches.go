@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -59,7 +60,7 @@ const prefixPage = 500
 
 // WithPrefix implements [sets.Transfers].
 func (l largeFiles) WithPrefix(ctx context.Context, prefix string) (ids []string, err error) {
-	for q := (Query{Search: prefix, Brief: true, Limit: prefixPage}); ; {
+	for q := (Query{Namespace: namespace.Of(prefix), Search: namespace.Plain(prefix), Brief: true, Limit: prefixPage}); ; {
 		page, err := l.List(ctx, q)
 		if err != nil {
 			return ids, err

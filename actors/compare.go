@@ -41,7 +41,7 @@ type Comparison struct {
 // created. The declared checksums are added to the policy. A destination that cannot be read is not
 // current; the errors are those of the source.
 func (s *System) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
-	if e := s.cfg.Access.Check(&spec); e != nil {
+	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return Comparison{}, e
 	}
 	there, exists := s.comparer.destination(ctx, &spec)

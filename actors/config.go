@@ -58,6 +58,8 @@ type Config struct {
 	Access Access
 	// Namespaces has the settings of namespaces; nil if there is only the default namespace.
 	Namespaces namespace.Directory
+	// Scopes replace Access and Backends for the work of each namespace; nil if all have the same.
+	Scopes Scopes
 	// Callers replace Backends with those of single commands; nil on a service.
 	Callers places.Callers
 	// guard is set by Start.
@@ -170,7 +172,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Namespaces = namespace.Fixed{}
 	}
 	if c.Resolver != nil {
-		c.Resolver = checkedResolver{c.Resolver, c.Access}
+		c.Resolver = checkedResolver{c.Resolver, c.accessIn}
 	}
 	if c.Links == nil {
 		c.Links = admission.NewLinks()
@@ -211,7 +213,11 @@ func (c *Config) setTimes() {
 
 // stores returns the stores of transfers.
 func (c *Config) stores() places.Stores {
-	return places.Stores{Backends: c.Backends, Callers: c.Callers, Guard: c.guard, Buffers: c.Buffers}
+	stores := places.Stores{Backends: c.Backends, Callers: c.Callers, Spool: c.SpoolURL, Guard: c.guard, Buffers: c.Buffers}
+	if c.Scopes != nil {
+		stores.Scoped = c.Scopes.Backends
+	}
+	return stores
 }
 
 // retention returns how long records are kept. A brief node deletes expired records at once,

@@ -36,7 +36,7 @@ func (cr *creator) Replace(ctx context.Context, spec request.Spec, start bool) (
 }
 
 func (cr *creator) create(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {
-	if e := cr.cfg.Access.Check(&spec); e != nil {
+	if e := cr.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return nil, false, e
 	}
 	check := cr.checkDownload

@@ -33,7 +33,7 @@ type Inspected struct {
 // first, because some links are valid for only one GET.
 func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
 	spec.Destination = "" // nothing is written
-	if e := s.cfg.Access.Check(&spec); e != nil {
+	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return Inspected{}, e
 	}
 	if read == 0 && (spec.Method == "" || spec.Method == http.MethodGet) {

@@ -17,6 +17,7 @@ import (
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // listerConfig is the configuration of Lists.
@@ -141,7 +142,10 @@ func (l *lister) listAll(ctx context.Context, q index.Query) (all part, _ *errco
 			}
 			parts[i] = part{more: res.GetMore(), shards: res.GetShards()}
 			for _, t := range res.GetTransfers() {
-				parts[i].snapshots = append(parts[i].snapshots, record.DecodeSnapshot(t, l.cfg.Records.Sealer))
+				// Older nodes do not know namespaces.
+				if snap := record.DecodeSnapshot(t, l.cfg.Records.Sealer); q.Includes(namespace.Of(snap.State.Spec.ID)) {
+					parts[i].snapshots = append(parts[i].snapshots, snap)
+				}
 			}
 			return nil
 		}))

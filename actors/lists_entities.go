@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,10 +12,12 @@ import (
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/caller"
 	"godwit/internal/retry"
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // askAll asks this node and all others. It fails if no node answers for some shards: their entries
@@ -69,15 +72,16 @@ func (l *lister) withRetry(ctx context.Context, try func(context.Context) *errco
 	}
 }
 
-// Entities returns the ids of up to limit entities of a kind after the given id, from all nodes,
-// sorted.
+// Entities returns the ids of up to limit entities of a kind in the namespace of ctx after the given id,
+// from all nodes, sorted.
 func (l *lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
+	ns := caller.Namespace(ctx)
 	err = l.withRetry(ctx, func(ctx context.Context) (e *errcode.Error) {
 		ids, e = askAll(ctx, l, "list", func(ctx context.Context) ([]string, index.ShardSet, error) {
-			return l.entitiesHere(ctx, kind, after, limit)
+			return l.entitiesHere(ctx, ns, kind, after, limit)
 		}, func(ctx context.Context, to placement.Member) ([]string, index.ShardSet, error) {
 			var res clusterpb.EntityListResult
-			err := l.cfg.Call(ctx, to, kindEntities, &clusterpb.EntityListCall{Kind: string(kind), After: after, Limit: int32(limit)}, &res)
+			err := l.cfg.Call(ctx, to, kindEntities, &clusterpb.EntityListCall{Namespace: ns, Kind: string(kind), After: after, Limit: int32(limit)}, &res)
 			return res.GetIds(), res.GetShards(), err
 		})
 		return e
@@ -85,14 +89,15 @@ func (l *lister) Entities(ctx context.Context, kind record.Kind, after string, l
 	if err != nil {
 		return nil, false, err
 	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return namespace.Of(id) != ns }) // older nodes do not know namespaces
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	more = len(ids) > limit
 	return ids[:min(len(ids), limit)], more, nil
 }
 
-func (l *lister) entitiesHere(ctx context.Context, kind record.Kind, after string, limit int) ([]string, index.ShardSet, error) {
-	res, err := ask[*shard.ListedEntities](ctx, l, &shard.ListEntities{Kind: kind, After: after, Limit: limit})
+func (l *lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, after string, limit int) ([]string, index.ShardSet, error) {
+	res, err := ask[*shard.ListedEntities](ctx, l, &shard.ListEntities{Namespace: ns, Kind: kind, After: after, Limit: limit})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -101,7 +106,7 @@ func (l *lister) entitiesHere(ctx context.Context, kind record.Kind, after strin
 
 // serveEntities answers a request from another node.
 func (l *lister) serveEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
-	ids, shards, err := l.entitiesHere(ctx, record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
+	ids, shards, err := l.entitiesHere(ctx, cmp.Or(c.GetNamespace(), namespace.Default), record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
 	return &clusterpb.EntityListResult{Ids: ids, Shards: shards}, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"godwit/panics"
 	"godwit/storage"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -110,6 +111,7 @@ func (l *lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 	if ctx.Err() != nil {
 		return nil, nil, record.StoreError(context.Cause(ctx))
 	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return !q.Includes(namespace.Of(id)) })
 	slices.SortFunc(places, q.Compare)
 	for _, p := range places {
 		ended = append(ended, p.ID)

@@ -32,7 +32,7 @@ const drainPoll = 200 * time.Millisecond
 // Alive returns once the actors of this node answer, whether or not it reaches the state store
 // and other nodes.
 func (na *nodeAdmin) Alive(ctx context.Context) error {
-	_, err := na.statusHere(ctx)
+	_, err := na.statusHere(ctx, "")
 	return err
 }
 
@@ -64,7 +64,7 @@ func (na *nodeAdmin) fillStatus(ctx context.Context, n *NodeStatus) {
 			n.Load = &load
 		}
 	}
-	if st, err := na.statusOf(ctx, n.Member); err == nil {
+	if st, err := na.statusOf(ctx, n.Member, ""); err == nil {
 		n.Shards = int(st.GetShards())
 		n.Running, n.Queued = int(st.GetTransfers()[string(transfer.PhaseRunning)]), int(st.GetTransfers()[string(transfer.PhaseQueued)])
 	}

@@ -159,8 +159,8 @@ func (s *System) serveExplain(ctx context.Context, c *clusterpb.ExplainCall) (*c
 	return wireResult(s.explainHere(ctx, c.GetId()), s.cfg.Sealer), nil
 }
 
-func (na *nodeAdmin) serveStatus(ctx context.Context, _ *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
-	return na.statusHere(ctx)
+func (na *nodeAdmin) serveStatus(ctx context.Context, c *clusterpb.StatusCall) (*clusterpb.StatusResult, error) {
+	return na.statusHere(ctx, c.GetNamespace())
 }
 
 func (na *nodeAdmin) serveRole(ctx context.Context, c *clusterpb.RoleCall) (*clusterpb.RoleResult, error) {

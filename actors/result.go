@@ -18,6 +18,7 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -68,7 +69,7 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there stor
 // a record is accepted as [current.Policy] says, and is recorded as a skipped transfer with the id
 // of the spec, so that later calls compare versions. The spec must come from request.Normalize.
 func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
-	if e := cr.cfg.Access.Check(&spec); e != nil {
+	if e := cr.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return nil, e
 	}
 	msg := cr.newTransfer(spec, false)
@@ -120,7 +121,8 @@ const lastDownloadsPage = 4
 // version, or nil.
 func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
-		Statuses: []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
+		Namespace: namespace.Of(spec.ID),
+		Statuses:  []string{transfer.PhaseCompleted.Status()}, Direction: request.Download, Destination: spec.DestinationAccount.S3.Qualify(spec.Destination),
 		Order: index.ByEnd, Descending: true, Limit: lastDownloadsPage,
 	}
 	for {

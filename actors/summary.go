@@ -8,11 +8,12 @@ import (
 
 	"godwit/actors/internal/shard"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	"godwit/panics"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Summary has numbers about the whole cluster.
+// Summary has numbers about one namespace in the whole cluster.
 type Summary struct {
 	// Transfers has counts by status, Attention those of transfers that need a user, by error
 	// code.
@@ -26,7 +27,7 @@ type Summary struct {
 // summaryTimeout is the timeout for the answer of a node.
 const summaryTimeout = time.Second
 
-// Summary returns the sum of the numbers of all nodes.
+// Summary returns the sum of the numbers of all nodes for the namespace of ctx.
 func (s *System) Summary(ctx context.Context) (Summary, error) {
 	r := s.routes.Load()
 	if r == nil {
@@ -42,7 +43,7 @@ func (s *System) Summary(ctx context.Context) (Summary, error) {
 	for i, m := range r.topology.Members {
 		if m.Serves() {
 			group.Go(panics.Func(ctx, func() error {
-				results[i], _ = s.statusOf(timeoutCtx, m) // its shards are missing then
+				results[i], _ = s.statusOf(timeoutCtx, m, caller.Namespace(ctx)) // its shards are missing then
 				return nil
 			}))
 		}
@@ -70,17 +71,17 @@ func sum(results []*clusterpb.StatusResult) Summary {
 	return out
 }
 
-// statusOf returns the numbers of a node.
-func (na *nodeAdmin) statusOf(ctx context.Context, m Member) (*clusterpb.StatusResult, error) {
+// statusOf returns the numbers of a node for one namespace, or for all if ns is "".
+func (na *nodeAdmin) statusOf(ctx context.Context, m Member, ns string) (*clusterpb.StatusResult, error) {
 	if m.Name == na.cfg.Node {
-		return na.statusHere(ctx)
+		return na.statusHere(ctx, ns)
 	}
 	res := &clusterpb.StatusResult{}
-	return res, na.call(ctx, m, kindStatus, &clusterpb.StatusCall{}, res)
+	return res, na.call(ctx, m, kindStatus, &clusterpb.StatusCall{Namespace: ns}, res)
 }
 
-func (na *nodeAdmin) statusHere(ctx context.Context) (*clusterpb.StatusResult, error) {
-	res, err := askFor[*clusterpb.StatusResult](ctx, na.router, na.registry, &shard.Status{})
+func (na *nodeAdmin) statusHere(ctx context.Context, ns string) (*clusterpb.StatusResult, error) {
+	res, err := askFor[*clusterpb.StatusResult](ctx, na.router, na.registry, &shard.Status{Namespace: ns})
 	if err != nil {
 		return nil, err
 	}

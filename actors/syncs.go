@@ -53,7 +53,7 @@ func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (
 
 // check applies the access rules, and refuses a second sync that deletes in the same place.
 func (s Syncs) check(ctx context.Context, spec *tree.Spec) error {
-	access := s.router.cfg.Access
+	access := s.router.cfg.accessOf(spec.Name)
 	file, err := spec.File("x", &tree.Entry{Path: "x"})
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (s Syncs) Get(ctx context.Context, name string) (*tree.State, error) {
 	return s.ask(ctx, name, message.OpGet)
 }
 
-// List returns the first syncs after a name, and whether there are more.
+// List returns the first syncs in the namespace of ctx after a name, and whether there are more.
 func (s Syncs) List(ctx context.Context, after string, limit int) ([]*tree.State, bool, error) {
 	return s.requests.ListSyncs(ctx, after, limit, s.Get)
 }
@@ -176,7 +176,7 @@ func (s Syncs) Report(ctx context.Context, name string, only []tree.Outcome) ite
 func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error] {
 	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
 		spec, run := &state.Spec, state.Last()
-		m, err := mirror.New(s.router.cfg.stores().For(ctx).Backends, spec, spec.Rules(run.Number, run.Started))
+		m, err := mirror.New(s.router.cfg.stores().For(ctx).BackendsOf(&spec.Template), spec, spec.Rules(run.Number, run.Started))
 		if err != nil {
 			return nil, err
 		}

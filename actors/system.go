@@ -117,7 +117,7 @@ func newSystem(cfg Config) *System {
 	cfg.guard = leaseGuard{guard}
 	cfg.TaskActions = cfg.TaskActions.Guarded(guard.Check, guard.Busy)
 	s.hub = watch.New(s.watching(cfg))
-	s.setRequests = sets.NewRequests(s, cfg.Sealer, cfg.Access.CheckTask, cfg.RouteTimeout)
+	s.setRequests = sets.NewRequests(s, cfg.Sealer, cfg.checkTask, cfg.RouteTimeout)
 	spool := &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.comparer, s.balancer = cfg, &comparer{cfg.stores()}, &balancer{rt, guard}
 	s.creator = &creator{router: rt, setRequests: s.setRequests, spool: spool, comparer: s.comparer, list: s.List}
@@ -217,7 +217,7 @@ func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag
 			return nil, err
 		}
 	case transfer.Update:
-		if e := checkNewURL(s.cfg.Access, ev.Source); e != nil {
+		if e := checkNewURL(s.cfg.accessOf(id), ev.Source); e != nil {
 			return nil, e
 		}
 	}
@@ -253,8 +253,8 @@ func (s *System) Members(ctx context.Context, of record.Address) ([]message.Memb
 	return s.lists.Members(ctx, of)
 }
 
-// Entities are the ids of up to limit groups or tasks of a kind after one, of all nodes, in
-// order.
+// Entities are the ids of up to limit groups or tasks of a kind in the namespace of ctx after one, of
+// all nodes, in order.
 func (s *System) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
 	return s.lists.Entities(ctx, kind, after, limit)
 }

@@ -11,21 +11,24 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
 
-// maxWarmSets is the maximum number of warm sets.
+// maxWarmSets is the maximum number of warm sets in a namespace.
 const maxWarmSets = 100
 
 var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
 
-// CreateWarmSet creates a warm set, or finds the one with the same settings. Replace changes the
+// CreateWarmSet creates a warm set in the namespace of ctx, or finds the one with the same settings.
+// The spec has a plain name. Replace changes the
 // settings of an existing set. Secret signs deliveries of a webhook if neither the caller nor the
 // set has a secret; used reports that.
 func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
@@ -33,6 +36,7 @@ func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool
 	if e != nil {
 		return state, false, e
 	}
+	spec.Name = caller.Qualify(ctx, spec.Name)
 	if err := s.admitWarmSet(ctx, &spec); err != nil {
 		return state, false, err
 	}
@@ -52,18 +56,18 @@ func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool
 func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
 	example.Destination += "x"
-	if e := s.Access().Check(&example); e != nil {
+	if e := s.cfg.accessOf(spec.Name).Check(&example); e != nil {
 		e.Field = "download." + e.Field
 		return e
 	}
-	if e := s.Access().CheckTask(spec.Group.Task); e != nil {
+	if e := s.cfg.accessOf(spec.Name).CheckTask(spec.Group.Task); e != nil {
 		e.Field = "completionGroup." + e.Field
 		return e
 	}
 	if _, err := s.WarmSet(ctx, spec.Name); !errors.Is(err, errNoWarmSet) {
 		return err
 	}
-	names, err := s.records.WarmSets(ctx, "", maxWarmSets)
+	names, err := s.records.WarmSets(ctx, namespace.Of(spec.Name), "", maxWarmSets)
 	if err == nil && len(names) == maxWarmSets {
 		return &errcode.Error{Code: errcode.Quota, Op: "create warm set", Subject: spec.Name, Field: "name", Message: "there are 100 warm sets already; remove some"}
 	}
@@ -85,9 +89,9 @@ func (s *System) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	return s.records.WarmSet(ctx, name)
 }
 
-// WarmSets lists warm sets by name.
+// WarmSets lists the warm sets in the namespace of ctx by name.
 func (s *System) WarmSets(ctx context.Context, after string, limit int) (found []warm.State, more bool, err error) {
-	names, err := s.records.WarmSets(ctx, after, limit)
+	names, err := s.records.WarmSets(ctx, caller.Namespace(ctx), after, limit)
 	if err != nil {
 		return nil, false, err
 	}

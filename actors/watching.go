@@ -11,6 +11,7 @@ import (
 	"godwit/actors/internal/watch"
 	"godwit/actors/record"
 	"godwit/cluster/placement"
+	"godwit/internal/caller"
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	"godwit/storage"
 	"godwit/transfer/request"
@@ -56,12 +57,12 @@ func (s *System) watching(cfg Config) watch.Config {
 // watchedPage is how many transfers are read at a time for those who watch all.
 const watchedPage = 100
 
-// pages returns a function that reads all transfers, page by page.
+// pages returns a function that reads all transfers in the namespace of its context, page by page.
 func (s *System) pages() func(context.Context) ([]*record.Snapshot, error) {
 	next := &index.Cursor{}
 	return func(ctx context.Context) ([]*record.Snapshot, error) {
 		for next != nil {
-			page, err := s.List(ctx, index.Query{After: *next, Limit: watchedPage})
+			page, err := s.List(ctx, index.Query{Namespace: caller.Namespace(ctx), After: *next, Limit: watchedPage})
 			if err != nil {
 				return nil, err
 			}

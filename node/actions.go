@@ -12,6 +12,7 @@ import (
 	"godwit/node/command"
 	"godwit/node/config"
 	"godwit/node/translate"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -19,13 +20,13 @@ import (
 // taskActions are what background tasks of this node act on: receivers, commands and
 // channels of its configuration.
 type taskActions struct {
-	webhooks *webhook.Client
+	scopes   *scopes
 	commands *command.Runner
 	channels map[string]request.Webhook
 }
 
 func (n *Node) openTaskActions() (err error) {
-	n.taskActions.webhooks = n.webhooks
+	n.taskActions.scopes = n.scopes
 	if n.taskActions.commands, err = command.New(n.cfg.Commands); err != nil {
 		return config.CommandError(err)
 	}
@@ -47,7 +48,7 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 		}, err
 	}
 	return actors.TaskActions{
-		Deliver: o.webhooks.Deliver,
+		Deliver: o.scopes.Deliver,
 		Run:     o.run,
 		Channel: func(name string) (request.Webhook, bool) {
 			hook, ok := o.channels[name]
@@ -72,6 +73,9 @@ func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 }
 
 func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) actors.CommandResult {
+	if e := o.scopes.in(ctx).rules.CheckCommand(name); e != nil {
+		return actors.CommandResult{Err: e}
+	}
 	r := o.commands.Run(ctx, command.Request{Name: name, Task: taskID, Attempt: attempt, Input: stdin})
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
@@ -85,7 +89,7 @@ func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, err
 		Expires         *time.Time `json:"expires,omitempty"`
 		CompletionGroup string     `json:"completionGroup,omitempty"`
 		Transfer        string     `json:"transfer,omitempty"`
-	}{Text: t.Spec.Text, Tag: t.Spec.Tag, CompletionGroup: t.CompletionGroup, Transfer: t.Transfer}
+	}{Text: t.Spec.Text, Tag: t.Spec.Tag, CompletionGroup: namespace.Plain(t.CompletionGroup), Transfer: namespace.Plain(t.Transfer)}
 	if !t.Spec.Expires.IsZero() {
 		data.Expires = &t.Spec.Expires
 	}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"godwit/internal/network"
+	"godwit/node/access"
 	"godwit/node/callers"
 	"godwit/storage/backend"
 	"godwit/storage/backend/file"
@@ -19,15 +20,15 @@ import (
 // SSH is what a person has set up for ssh, and what a service is given for SFTP.
 type SSH = callers.SSH
 
-// newResolver registers all backends with the settings of the node or of one command. Files is nil
-// if the node may use no files.
-func (n *Node) newResolver(routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
+// newResolver registers all backends with the settings of the node, of a namespace or of one command.
+// Files is nil if the node may use no files.
+func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
 	config := routes.Config()
-	r := &backend.Resolver{Rules: n.checkURL, Hidden: n.hidden, Remotes: n.remotes, Personal: n.role.foreground}
+	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}
 	if files != nil {
 		r.Register(backend.Fixed(file.New(files)), "file")
 	}
-	r.Register(s3backend.Driver(n.s3Config(config, objects)), "s3")
+	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
 	r.RegisterClient(web.New(routes), "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(hf.New(routes, hub), "hf")
@@ -36,13 +37,16 @@ func (n *Node) newResolver(routes *network.Routes, ssh SSH, hub hf.Config, objec
 	return r
 }
 
-func (n *Node) hidden(folderURL string) func(path string) bool { return n.access.Hidden(folderURL) }
+// serviceSSH returns the settings of a service for SFTP, which include no identity.
+func (n *Node) serviceSSH() SSH { return SSH{KnownHosts: []string{n.cfg.KnownHosts}} }
 
-// checkURL applies the access rules to a URL that a request names outside of a transfer.
-func (n *Node) checkURL(url string) *errcode.Error {
-	e := n.access.CheckURL(url)
-	if e != nil {
-		e.Op = "open"
+// urlRules returns a function that applies rules to a URL that a request names outside of a transfer.
+func urlRules(rules access.Rules) func(url string) *errcode.Error {
+	return func(url string) *errcode.Error {
+		e := rules.CheckURL(url)
+		if e != nil {
+			e.Op = "open"
+		}
+		return e
 	}
-	return e
 }

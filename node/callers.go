@@ -72,7 +72,7 @@ func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*
 	if err != nil {
 		objects = s3.Unusable(n.buffers, err)
 	}
-	return n.newResolver(routes, settings.SSH, settings.Hub, objects, n.fileStore.WithUmask(settings.Umask)), nil
+	return n.newResolver(n.access, routes, settings.SSH, settings.Hub, objects, n.fileStore.WithUmask(settings.Umask)), nil
 }
 
 // openWaitingS3 returns a store whose requests are not sent and fail temporarily, so that a transfer

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -43,6 +44,9 @@ import (
 	"godwit/storage/pages"
 	"godwit/storage/s3"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
 )
 
 // Stopping takes at most the sum of these.
@@ -58,21 +62,23 @@ const (
 
 // Node is one process's share of godwit. New opens everything, Run serves.
 type Node struct {
-	cfg         config.Config
-	role        role
-	state       config.StateStore
-	sealer      *secret.Sealer
-	metrics     *metrics.Meter
-	tokens      *gate.Tokens
-	cert        *tlsconfig.Certificate
-	engine      *engine
-	access      access.Rules
-	objects     *s3.Objects
-	fileStore   *dir.Objects
-	buffers     *storage.BufferPool
-	routes      *network.Routes
-	backends    *backend.Resolver
-	webhooks    *webhook.Client
+	cfg       config.Config
+	role      role
+	state     config.StateStore
+	sealer    *secret.Sealer
+	metrics   *metrics.Meter
+	tokens    *gate.Tokens
+	cert      *tlsconfig.Certificate
+	engine    *engine
+	access    access.Rules
+	objects   *s3.Objects
+	fileStore *dir.Objects
+	buffers   *storage.BufferPool
+	routes    *network.Routes
+	backends  *backend.Resolver
+	// namespaces has the settings of namespaces, and scopes what their work may use.
+	namespaces  namespace.Directory
+	scopes      *scopes
 	taskActions taskActions
 	links       *actors.Links
 	// callers are the commands that share the node; nil for a service.
@@ -135,7 +141,7 @@ func New(cfg config.Config) (*Node, error) {
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
 		cfg: cfg, role: r, readiness: newReadiness(), closing: make(chan struct{}),
-		metrics: metrics.New(cfg.Version), links: actors.NewLinks(),
+		metrics: metrics.New(cfg.Version), links: actors.NewLinks(), namespaces: namespace.Fixed{},
 	}
 	limits, err := cfg.Limits()
 	if err != nil {
@@ -211,12 +217,10 @@ func (n *Node) openSource() error {
 		return err
 	}
 	n.remotes = &remotes.Registry{
-		Check:     n.access.CheckRemote,
+		Check:     func(ns string, r *remote.Remote) *errcode.Error { return n.scopes.of(ns).rules.CheckRemote(r) },
 		Transfers: func(ctx context.Context, q actors.Query) (actors.Page, error) { return n.engine.List(ctx, q) },
 	}
-	config := network.Config{
-		Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version,
-	}
+	config := n.networkConfig()
 	routes, err := network.New(config)
 	if err != nil {
 		return err
@@ -224,13 +228,22 @@ func (n *Node) openSource() error {
 	var ssh SSH
 	var hub hf.Config
 	if !n.role.foreground {
-		ssh.KnownHosts = []string{n.cfg.KnownHosts}
-		hub = hf.FromEnvironment()
-		hub.Shared = true
+		ssh, hub = n.serviceSSH(), serviceHub()
 	}
-	n.routes, n.backends = routes, n.newResolver(routes, ssh, hub, n.objects, n.fileStore)
-	n.webhooks, err = webhook.New(config)
+	n.routes, n.backends = routes, n.newResolver(n.access, routes, ssh, hub, n.objects, n.fileStore)
+	webhooks, err := webhook.New(config)
+	n.scopes = &scopes{node: n, whole: &scope{rules: n.access, backends: n.backends, webhooks: webhooks}, byName: map[string]*scope{}}
 	return err
+}
+
+// networkConfig returns how the node reaches servers.
+func (n *Node) networkConfig() network.Config {
+	return network.Config{Policy: n.access.Policy, Network: n.cfg.Network(), UserAgent: "godwit/" + n.cfg.Version}
+}
+
+// whyWait returns why a transfer cannot run on this node at present, or "".
+func (n *Node) whyWait(spec *request.Spec) string {
+	return cmp.Or(n.shortages.Why(spec), n.scopes.whyWait(spec))
 }
 
 // self are the node's own listeners, which no transfer may call.
@@ -272,7 +285,7 @@ func (n *Node) Run(ctx context.Context) error {
 	if n.role.foreground {
 		n.stopRecordingCrashes()
 	}
-	n.backends.Close()
+	n.scopes.close()
 	if n.teams != nil {
 		n.teams.Close()
 	}
@@ -334,9 +347,9 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	}
 	cfg := actors.Config{
 		Node: n.cfg.Name, Incarnation: ulid.Make().String(), Version: n.cfg.Version,
-		Records: records, Pages: n.state.Pages(records), RemoteRecords: n.state.Dir == "", Backends: n.backends, Buffers: n.buffers, Resolver: n.webhooks,
-		Sealer: n.sealer, Meter: n.metrics, SyncMeter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.shortages.Why, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
-		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access,
+		Records: records, Pages: n.state.Pages(records), RemoteRecords: n.state.Dir == "", Backends: n.backends, Buffers: n.buffers, Resolver: n.scopes,
+		Sealer: n.sealer, Meter: n.metrics, SyncMeter: n.metrics, Logger: n.cfg.Logger, Tracer: n.traces.Tracer(), Slots: n.cfg.Slots, Links: n.links, Shortage: n.whyWait, Retention: n.cfg.Retention, Brief: n.role.foreground, OnDemand: n.role.foreground, Ended: &n.ended, ResultKey: n.sealer.ResultKey,
+		TaskActions: n.taskActions.forTasks(clusterID, n.apiURL()), SpoolURL: n.state.Spool(), Access: n.access, Namespaces: n.namespaces,
 		APIAddr: n.cfg.AdvertisedAddr(n.Addr()), GossipAddr: n.cfg.AdvertisedAddr(n.cfg.GossipAddr),
 	}
 	if n.state.Dir != "" {
@@ -345,6 +358,8 @@ func (n *Node) startSystem(ctx context.Context) (*actors.System, error) {
 	if n.role.foreground {
 		cfg.Crashed = n.recordCrashes(cfg.Incarnation)
 		cfg.Callers = n.callers
+	} else {
+		cfg.Scopes = n.scopes
 	}
 	if n.member, err = n.openMember(cfg.Incarnation); err != nil {
 		return nil, err

@@ -8,12 +8,13 @@ import (
 	"godwit/storage/backend/walk"
 )
 
-// listPlace implements [api.Places] with the settings of the node, or of the command that asks.
+// listPlace implements [api.Places] with the settings of the namespace, or of the command that asks.
 func (n *Node) listPlace(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
-	backends := n.backends
+	scope := n.scopes.in(ctx)
+	backends := scope.backends
 	if n.callers != nil {
 		backends = n.callers.OfRequest(ctx)
 	}
-	opts.Skip = n.access.Hidden(at.URL)
+	opts.Skip = scope.rules.Hidden(at.URL)
 	return walk.Place(ctx, backends, at, opts)
 }

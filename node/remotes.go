@@ -11,15 +11,16 @@ import (
 	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/s3"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
 // s3Config returns the settings of the S3 driver. A service reaches the endpoints that callers name
 // as it reaches web servers: under its egress rules, and through its proxy.
-func (n *Node) s3Config(reach network.Config, objects *s3.Objects) s3backend.Config {
+func (n *Node) s3Config(ns string, reach network.Config, objects *s3.Objects) s3backend.Config {
 	transport := network.NewTransport(reach, "https")
 	return s3backend.Config{
-		Store: objects, Remotes: n.remotes, Personal: n.role.foreground,
+		Store: objects, Remotes: n.remotes.In(ns), Personal: n.role.foreground, NoIdentity: ns != namespace.Default,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return transport.Dial(ctx, remote.Network{}, address)
 		},
@@ -42,7 +43,7 @@ func (d *doctor) remotes(cfg config.Config, state config.StateStore, records sto
 		return // other findings report the key and the configuration
 	}
 	for after := ""; ; {
-		names, err := store.Remotes(d.ctx, after, record.ListPage)
+		names, err := store.Remotes(d.ctx, namespace.Default, after, record.ListPage)
 		if err != nil {
 			d.note(area, "list", err, "")
 		}

@@ -32,9 +32,11 @@ func (n *Node) openTeams() (err error) {
 		return err
 	}
 	cfg := teamsConfig(n.cfg, n.issuers)
-	cfg.HasRecords = func(context.Context, string) (bool, error) { return true, nil }
+	cfg.HasRecords = func(ctx context.Context, ns string) (bool, error) { return n.engine.HasRecords(ctx, ns) }
+	cfg.Changed = n.links.Recheck
 	cfg.Announce = func(ctx context.Context) error { return n.member.announceTeams(ctx) }
 	n.teams = teams.New(cfg)
+	n.namespaces = n.teams
 	return nil
 }
 

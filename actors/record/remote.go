@@ -11,10 +11,12 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
-// RemotePrefix is the prefix for the records of remotes.
+// RemotePrefix is the prefix for the records of remotes. The methods for remotes take qualified names.
+// A [remote.Remote] and an account have the plain name, because they are used within one namespace.
 const RemotePrefix = "remotes/"
 
 // Remote reads a remote. It fails with remote.not_found if there is none. A secret that cannot be
@@ -30,19 +32,9 @@ func (w *Store) Remote(ctx context.Context, name string) (remote.Remote, error) 
 	return w.decodeRemote(m), nil
 }
 
-// Remotes returns the names of remotes after the given name, in order.
-func (w *Store) Remotes(ctx context.Context, after string, limit int) ([]string, error) {
-	if after != "" {
-		after = RemotePrefix + after
-	}
-	keys, err := w.Records.List(ctx, RemotePrefix, after, limit)
-	if err != nil {
-		return nil, StoreError(err)
-	}
-	for i, key := range keys {
-		keys[i] = IDOfKey(key)
-	}
-	return keys, nil
+// Remotes returns the qualified names of the remotes in a namespace after the given name, in order.
+func (w *Store) Remotes(ctx context.Context, ns, after string, limit int) ([]string, error) {
+	return w.namesIn(ctx, RemotePrefix, ns, after, limit)
 }
 
 // ChangeRemote changes a remote, which has no name if it does not exist, and returns the result.
@@ -58,7 +50,7 @@ func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remo
 		if err := change(&r); err != nil {
 			return r, err
 		}
-		body, encodeErr := w.encodeRemote(m, &r)
+		body, encodeErr := w.encodeRemote(m, name, &r)
 		if encodeErr != nil {
 			return r, fmt.Errorf("encode remote %s: %w", name, encodeErr)
 		}
@@ -111,7 +103,7 @@ func (w *Store) readRemote(ctx context.Context, name string) (*recordpb.Remote, 
 func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	account := decodeAccount(m.GetAccount())
 	r := remote.Remote{
-		Name: account.Remote, Root: m.GetRoot(), S3: account.S3, ReadOnly: m.GetReadOnly(),
+		Name: namespace.Plain(account.Remote), Root: m.GetRoot(), S3: account.S3, ReadOnly: m.GetReadOnly(),
 		User: m.GetUser(), HostKey: m.GetHostKey(), Authorities: m.GetAuthorities(),
 		Created: FromTimestamp(m.GetCreated()), Updated: FromTimestamp(m.GetUpdated()),
 	}
@@ -119,7 +111,7 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 		return r
 	}
 	var s recordpb.RemoteSecret
-	plain, err := w.Sealer.Open(RemotePrefix+r.Name, m.GetSealed())
+	plain, err := w.Sealer.Open(RemotePrefix+account.Remote, m.GetSealed())
 	switch {
 	case err != nil:
 		r.SecretErr = errcode.Errorf(errcode.RemoteSecret, "the secret of remote %s is damaged or was sealed with another secrets key", r.Name)
@@ -135,8 +127,10 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 }
 
 // encodeRemote keeps the fields of later versions in m, and a secret that could not be opened.
-func (w *Store) encodeRemote(m *recordpb.Remote, r *remote.Remote) ([]byte, error) {
-	m.WriteId, m.Root, m.Account, m.ReadOnly = newWriteID(), r.Root, encodeAccount(r.Account()), r.ReadOnly
+func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) ([]byte, error) {
+	account := r.Account()
+	account.Remote = name
+	m.WriteId, m.Root, m.Account, m.ReadOnly = newWriteID(), r.Root, encodeAccount(account), r.ReadOnly
 	m.User, m.HostKey, m.Authorities = r.User, r.HostKey, r.Authorities
 	m.Created, m.Updated = Timestamp(r.Created), Timestamp(r.Updated)
 	switch s := r.Secret; {
@@ -151,7 +145,7 @@ func (w *Store) encodeRemote(m *recordpb.Remote, r *remote.Remote) ([]byte, erro
 		if err != nil {
 			return nil, err
 		}
-		if m.Sealed, err = w.Sealer.Seal(RemotePrefix+r.Name, plain); err != nil {
+		if m.Sealed, err = w.Sealer.Seal(RemotePrefix+name, plain); err != nil {
 			return nil, err
 		}
 	}

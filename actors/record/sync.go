@@ -9,6 +9,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/content"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/tree"
 )
@@ -36,7 +37,9 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*tree.Spec, error) {
 }
 
 // SyncWorkID returns the id under which commands are assigned to a sync. No transfer has this id.
-func SyncWorkID(name string) string { return syncPrefix + name }
+func SyncWorkID(name string) string {
+	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
+}
 
 const syncPrefix = "sync:"
 

@@ -17,6 +17,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 )
 
 // A record is written in the oldest format whose readers act correctly on it. A node that does not
@@ -104,6 +105,9 @@ func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, 
 	}
 	env := proto.CloneOf(r.Envelope)
 	env.Format = format
+	if namespace.Of(IDOfKey(r.Key)) != namespace.Default { // older versions would run it with the rights of the node
+		env.Format = NewestFormat
+	}
 	env.WriteId = newWriteID()
 	env.Epoch = epoch
 	env.Sequence++

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/warm"
 )
 
@@ -37,19 +39,9 @@ func (w *Store) WarmSet(ctx context.Context, name string) (warm.State, error) {
 	return OpenWarmSet(&body, name, &recordpb.WarmState{}, w.Sealer)
 }
 
-// WarmSets returns the names of warm sets after the given one, in order.
-func (w *Store) WarmSets(ctx context.Context, after string, limit int) ([]string, error) {
-	if after != "" {
-		after = WarmPrefix + after
-	}
-	keys, err := w.Records.List(ctx, WarmPrefix, after, limit)
-	if err != nil {
-		return nil, StoreError(err)
-	}
-	for i, key := range keys {
-		keys[i] = IDOfKey(key)
-	}
-	return keys, nil
+// WarmSets returns the qualified names of the warm sets in a namespace after the given one, in order.
+func (w *Store) WarmSets(ctx context.Context, ns, after string, limit int) ([]string, error) {
+	return w.namesIn(ctx, WarmPrefix, ns, after, limit)
 }
 
 // ListWarmKeys starts to list the keys of all warm sets. The result waits for the listing and
@@ -101,6 +93,9 @@ func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb
 	plain, err := marshalTemplate(m, m.GetDownload(), m.GetTask().GetTemplate())
 	if err != nil {
 		return nil, fmt.Errorf("encode warm set %s: %w", s.Spec.Name, err)
+	}
+	if namespace.Of(s.Spec.Name) != namespace.Default { // older versions would run it with the rights of the node
+		plain = append([]byte(accountMark), bytes.TrimPrefix(plain, []byte(accountMark))...)
 	}
 	sealed, err := sealer.Seal(WarmPrefix+s.Spec.Name, plain)
 	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed}, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
@@ -34,7 +35,8 @@ const (
 type Event struct {
 	Type EventType
 	// ID is that of the task. Cluster is the id of the cluster it runs in, "" for
-	// a single node.
+	// a single node. The receiver sees ID and Subject as plain ids, and their namespace
+	// in the source and, unless it is the default, in the attribute "namespace".
 	ID, Cluster string
 	// Subject is the id of the completion group or transfer.
 	Subject string
@@ -44,10 +46,22 @@ type Event struct {
 }
 
 func (e Event) source() string {
-	if e.Cluster == "" {
-		return "godwit"
+	source := "godwit"
+	if e.Cluster != "" {
+		source = "/clusters/" + e.Cluster
 	}
-	return "/clusters/" + e.Cluster
+	if ns := e.shownNamespace(); ns != "" {
+		source += "/namespaces/" + ns
+	}
+	return source
+}
+
+// shownNamespace returns the namespace of the event, "" for the default namespace.
+func (e Event) shownNamespace() string {
+	if ns := namespace.Of(e.ID); ns != namespace.Default {
+		return ns
+	}
+	return ""
 }
 
 // Headers is all of an event but its data, for a request whose body that is (binary
@@ -56,12 +70,15 @@ func (e Event) Headers() []remote.Header {
 	out := []remote.Header{
 		{Name: "ce-specversion", Value: "1.0"},
 		{Name: "ce-type", Value: string(e.Type)},
-		{Name: "ce-id", Value: e.ID},
+		{Name: "ce-id", Value: namespace.Plain(e.ID)},
 		{Name: "ce-source", Value: e.source()},
 		{Name: "ce-time", Value: e.Time.UTC().Format(time.RFC3339Nano)},
 	}
 	if e.Subject != "" {
-		out = append(out, remote.Header{Name: "ce-subject", Value: e.Subject})
+		out = append(out, remote.Header{Name: "ce-subject", Value: namespace.Plain(e.Subject)})
+	}
+	if ns := e.shownNamespace(); ns != "" {
+		out = append(out, remote.Header{Name: "ce-namespace", Value: ns})
 	}
 	return out
 }
@@ -78,11 +95,13 @@ func (e Event) Marshal() ([]byte, error) {
 		ID          string          `json:"id"`
 		Source      string          `json:"source"`
 		Subject     string          `json:"subject,omitempty"`
+		Namespace   string          `json:"namespace,omitempty"`
 		Time        string          `json:"time"`
 		ContentType string          `json:"datacontenttype"`
 		Data        json.RawMessage `json:"data"`
 	}{
-		"1.0", e.Type, e.ID, e.source(), e.Subject, e.Time.UTC().Format(time.RFC3339Nano), JSONContentType, e.Data,
+		"1.0", e.Type, namespace.Plain(e.ID), e.source(), namespace.Plain(e.Subject), e.shownNamespace(),
+		e.Time.UTC().Format(time.RFC3339Nano), JSONContentType, e.Data,
 	})
 	if err != nil {
 		return nil, errcode.Errorf(errcode.Internal, "the data of an event is no JSON")

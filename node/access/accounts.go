@@ -13,10 +13,12 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 	e := r.CheckAccount(m.Account(), "")
 	switch {
 	case e != nil:
+	case r.restricted != "" && m.Secret.AccessKeyID == "" && usesNodeIdentity(m.Root, remote.Account{S3: m.S3}):
+		e = remote.NoIdentity("secret")
 	case !locator.SchemeOf(m.Root).IsStore():
 		e = r.checkFar("url", m.Root)
 	case m.Root != locator.ObjectURL(""):
-		e = r.checkNear(locator.BelowURL(m.Root, "file"), "url", "uses")
+		e = r.checkNear(locator.BelowURL(m.Root, "file"), "url")
 	}
 	if e == nil {
 		e = network.Check(remote.Network{Authorities: m.Authorities})

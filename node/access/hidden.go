@@ -2,13 +2,14 @@ package access
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"godwit/transfer/locator"
 )
 
 // Hidden returns a function that reports whether a path in the listing of a folder belongs to the
-// node itself, so that [Rules.CheckURL] would refuse it. It returns nil if no path can.
+// node itself or to another namespace, so that [Rules.CheckURL] would refuse it. It returns nil if no path can.
 func (r Rules) Hidden(folderURL string) func(path string) bool {
 	folder, e := locator.ParseFolder(folderURL, "url")
 	switch {
@@ -23,7 +24,7 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 	// A listing follows no links, so it reaches a private file only by its real path.
 	top, hidden := existingPart(folder.Path), map[string]bool{}
 	spool, _ := locator.FilePath(r.Spool)
-	for _, private := range append([]string{spool}, r.Private...) {
+	for _, private := range slices.Concat([]string{spool}, r.Private, r.Foreign) {
 		if path, ok := realPathBelow(top, private); ok {
 			hidden[path] = true
 		}

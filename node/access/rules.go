@@ -38,11 +38,22 @@ type Rules struct {
 	// Private are the node's own folders and files, such as its state and its keys. They are refused
 	// even below a root. Paths that do not exist are ignored.
 	Private []string
+	// Foreign are the roots of other namespaces, which are refused below a root too.
+	Foreign []string
+
+	// restricted is the namespace of rules from [Rules.Restrict], and commands are those that it may run.
+	restricted string
+	commands   []string
+	// namesOnly means that paths are judged without looking at the file system.
+	namesOnly bool
 }
 
 // Check judges a normalized specification.
 func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	if e := r.checkAccounts(spec); e != nil {
+		return e
+	}
+	if e := r.checkIdentity(spec); e != nil {
 		return e
 	}
 	if spec.Resolver.URL != "" {
@@ -59,13 +70,13 @@ func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	if e := r.checkFar("mirrors.url", spec.Mirrors...); e != nil {
 		return e
 	}
-	if e := r.checkNear(spec.BodySource, "bodySource", "reads"); e != nil {
+	if e := r.checkNear(spec.BodySource, "bodySource"); e != nil {
 		return e
 	}
-	if e := r.checkNear(spec.ContinueFrom, "continueFrom", "reads"); e != nil {
+	if e := r.checkNear(spec.ContinueFrom, "continueFrom"); e != nil {
 		return e
 	}
-	return r.checkNear(spec.Destination, "destination.url", "writes")
+	return r.checkNear(spec.Destination, "destination.url")
 }
 
 // checkUpload judges all that an upload connects to and reads.
@@ -80,7 +91,7 @@ func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 		}
 	}
 	for _, part := range spec.Outgoing.Form.Parts {
-		if e := r.checkNear(part.Source, "upload.form", "reads"); e != nil {
+		if e := r.checkNear(part.Source, "upload.form"); e != nil {
 			return e
 		}
 	}
@@ -102,7 +113,7 @@ func (r Rules) checkOrigin(spec *request.Spec) *errcode.Error {
 func (r Rules) CheckURL(url string) *errcode.Error {
 	var e *errcode.Error
 	if locator.SchemeOf(url).IsStore() {
-		e = r.checkNear(url, "url", "uses")
+		e = r.checkNear(url, "url")
 	} else {
 		e = r.checkFar("url", url)
 	}
@@ -116,7 +127,7 @@ func (r Rules) CheckURL(url string) *errcode.Error {
 func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	switch {
 	case !spec.Outgoing.Spooled:
-		return r.checkNear(spec.Source, "source.url", "reads")
+		return r.checkNear(spec.Source, "source.url")
 	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
 		// It will be deleted with the transfer.
 		return &errcode.Error{
@@ -151,7 +162,7 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 
 // checkNear checks a file or object that a user names: it must not be part of the node's state or
 // spool, and a file must lie below a root.
-func (r Rules) checkNear(place, field, does string) *errcode.Error {
+func (r Rules) checkNear(place, field string) *errcode.Error {
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := locator.FilePath(place)
 	if !isFile {
@@ -162,14 +173,27 @@ func (r Rules) checkNear(place, field, does string) *errcode.Error {
 		denied.Message = "this node keeps spooled sources there"
 	case r.isRecord(place):
 		denied.Message = "this node keeps its state there"
-	case isFile && !r.Personal && !r.below(path):
-		denied.Message = "this node " + does + " files below its file roots only"
-	case isFile && r.isPrivate(path):
+	case isFile && !r.Personal && !isBelow(r.Roots, path):
+		denied.Message = r.outside(path)
+	case isFile && r.isForeign(path):
+		denied.Message = path + " belongs to another namespace"
+	case isFile && !r.namesOnly && r.isPrivate(path):
 		denied.Message = "this node keeps its state or its keys there"
 	default:
 		return nil
 	}
 	return denied
+}
+
+// outside returns the message for a path that is in no root.
+func (r Rules) outside(path string) string {
+	switch {
+	case len(r.Roots) > 0:
+		return path + " is outside the allowed folders: " + strings.Join(r.Roots, ", ")
+	case r.restricted != "":
+		return path + " is not allowed: the namespace " + r.restricted + " has no root on this node"
+	}
+	return path + " is not allowed: the node has no --file-root"
 }
 
 // isPrivate reports whether a path names something private or lies below it. A root inside a private
@@ -226,10 +250,10 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	return &named
 }
 
-// below reports whether a path lies in a root. The path of a folder, which ends in a slash, may be the
+// isBelow reports whether a path lies in a root. The path of a folder, which ends in a slash, may be the
 // root itself.
-func (r Rules) below(path string) bool {
-	return slices.ContainsFunc(r.Roots, func(root string) bool {
+func isBelow(roots []string, path string) bool {
+	return slices.ContainsFunc(roots, func(root string) bool {
 		rel, err := filepath.Rel(root, path)
 		return err == nil && filepath.IsLocal(rel) && (rel != "." || strings.HasSuffix(path, "/"))
 	})
@@ -265,6 +289,8 @@ func (r Rules) CheckTask(spec *task.Spec) *errcode.Error {
 	case spec == nil:
 	case spec.Kind == task.Webhook:
 		return r.checkWebhook(spec.URL)
+	case spec.Kind == task.Exec:
+		return r.CheckCommand(spec.Command)
 	case spec.Template != nil:
 		refused := r.Check(spec.Template)
 		if refused != nil {

@@ -6,11 +6,13 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/caller"
 	"godwit/node/bulk"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // bulkActions are the events of actions, with the statuses that they fit.
@@ -35,9 +37,9 @@ func (s *service) BulkTransfers(ctx context.Context, req *connect.Request[pb.Bul
 	if err != nil {
 		return nil, stopped(ctx, err)
 	}
-	out := &pb.BulkTransfersResponse{Matched: int32(done.Matched), Ids: done.IDs, Changed: int32(done.Changed), Refused: map[string]*pb.Error{}}
+	out := &pb.BulkTransfersResponse{Matched: int32(done.Matched), Ids: namespace.PlainAll(done.IDs), Changed: int32(done.Changed), Refused: map[string]*pb.Error{}}
 	for id, e := range done.Refused {
-		out.Refused[id] = translate.ErrorMessage(e)
+		out.Refused[namespace.Plain(id)] = translate.ErrorIn(caller.Namespace(ctx), e)
 	}
 	return connect.NewResponse(out), nil
 }
@@ -59,7 +61,7 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	}
 	job.DryRun = req.GetDryRun()
 	if len(req.GetIds()) > 0 {
-		ids, e := watched(req.GetIds())
+		ids, e := watched(ctx, req.GetIds())
 		if e != nil {
 			return job, e
 		}
@@ -68,7 +70,7 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	}
 	filter := proto.CloneOf(req.GetFilter())
 	filter.PageSize, filter.PageToken = 0, ""
-	job.Query, err = s.query(filter)
+	job.Query, err = s.query(ctx, filter)
 	if req.GetAction() == pb.BulkTransfersRequest_ACKNOWLEDGE {
 		job.Query.Unacknowledged = true
 	}

@@ -69,6 +69,9 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 	if e != nil {
 		return nil, e
 	}
+	if ev.Group != nil {
+		ev.Group = new(caller.Qualify(ctx, *ev.Group))
+	}
 	updated, err := s.command(ctx, req.Msg.GetId(), ev, req.Msg.GetEtag())
 	if err != nil || req.Msg.CompletionGroup == nil {
 		return updated, err
@@ -82,7 +85,8 @@ func (s *service) join(ctx context.Context, id, group string) (*connect.Response
 	if e := request.CheckCompletionID(group, "completionGroup"); e != nil {
 		return nil, e
 	}
-	if _, err := s.sets.AddToCompletion(ctx, group, []string{id}); err != nil {
+	id = caller.Qualify(ctx, id)
+	if _, err := s.sets.AddToCompletion(ctx, caller.Qualify(ctx, group), []string{id}); err != nil {
 		return nil, err
 	}
 	return answer(s.engine.Get(ctx, id))

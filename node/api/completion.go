@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -17,9 +18,7 @@ import (
 
 var _ godwitv1connect.CompletionServiceHandler = (*service)(nil)
 
-var completions = kind[actors.Completion, pb.CompletionGroup]{
-	checkCompletionID, func(c actors.Completion) string { return c.State.Spec.ID }, translate.ToCompletion,
-}
+var completions = ownedKind(checkCompletionID, func(c actors.Completion) string { return c.State.Spec.ID }, translate.ToCompletion)
 
 // maxAdded bounds how many transfers one call adds to a completion group.
 const maxAdded = 10000
@@ -32,6 +31,7 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 	if e != nil {
 		return nil, e
 	}
+	spec.ID = caller.Qualify(ctx, spec.ID)
 	found, isNew, err := s.createCompletion(ctx, spec, &made, req.Msg.GetAgain())
 	if errors.As(err, &e) {
 		err = translate.CompletionField(e)
@@ -94,7 +94,7 @@ func (s *service) ListCompletionGroups(ctx context.Context, req *connect.Request
 }
 
 func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddTransfersRequest]) (*connect.Response[pb.CompletionGroup], error) {
-	members, e := added(req.Msg.GetTransfers())
+	members, e := added(ctx, req.Msg.GetTransfers())
 	if e != nil {
 		return nil, e
 	}
@@ -103,12 +103,12 @@ func (s *service) AddTransfers(ctx context.Context, req *connect.Request[pb.AddT
 	})
 }
 
-// added checks the ids of members.
-func added(ids []string) ([]string, *errcode.Error) {
+// added checks and qualifies the ids of members.
+func added(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) == 0 || len(ids) > maxAdded {
 		return nil, &errcode.Error{Code: errcode.Members, Field: "transfers", Message: "1 to 10000 transfers are added at a time"}
 	}
-	members, e := distinct(ids)
+	members, e := transferIDs(ctx, ids)
 	if e != nil {
 		e.Field = "transfers"
 	}

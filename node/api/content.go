@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	"godwit/node/gate"
 	"godwit/node/reader"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
+	"godwit/transfer/namespace"
 )
 
 // ContentPath is where the content of a transfer is read.
@@ -26,7 +27,11 @@ const maxTimeout = 10 * time.Minute
 func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := s.untilClosing(r.Context())
 	defer cancel()
-	id := r.PathValue("id")
+	id, e := transferID(ctx, r.PathValue("id"))
+	if e != nil {
+		s.refuseContent(ctx, w, r, id, e)
+		return
+	}
 	content, timeout, err := s.describe(ctx, r, id)
 	if err != nil {
 		s.refuseContent(ctx, w, r, id, err)
@@ -40,9 +45,6 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 
 // describe checks a request and finds out what the content is.
 func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
-	if e := request.CheckID(id); e != nil {
-		return c, 0, e
-	}
 	if wait := r.URL.Query().Get("wait"); wait != "" {
 		if timeout, err = time.ParseDuration(wait); err != nil || timeout < 0 || timeout > maxTimeout {
 			return c, 0, &errcode.Error{Code: errcode.Duration, Field: "wait", Message: "wait 0s to 10m for a transfer that is paused"}
@@ -74,5 +76,5 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 	if status == http.StatusRequestedRangeNotSatisfiable && size != "" {
 		header.Set("Content-Range", size)
 	}
-	gate.Refuse(w, r, status, known)
+	gate.Refuse(w, r, status, namespace.PlainError(caller.Namespace(ctx), known))
 }

@@ -69,13 +69,13 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	}
 	made := ""
 	if spec.Resolver.URL != "" && spec.Resolver.Secret == "" {
-		made = s.secretOf("resolver of transfer " + spec.ID)
+		made = s.secretOf("resolver of transfer " + caller.Qualify(ctx, spec.ID))
 		spec.Resolver.Secret = made
 	}
 	if spec, e = request.Normalize(spec); e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	return &wanted{spec, made}, nil
+	return &wanted{spec.In(caller.Namespace(ctx)), made}, nil
 }
 
 // show is the transfer that was created. Whoever had a secret made is told it now, and
@@ -90,7 +90,7 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 
 // secretOf is the secret of a webhook whose owner has given none: the same
 // whenever the same is asked for, so that creating it is idempotent, and known to
-// nobody without the key of the cluster.
+// nobody without the key of the cluster. An id in the name must be qualified.
 func (s *service) secretOf(name string) string {
 	m := hmac.New(sha256.New, s.pages.key)
 	m.Write([]byte("secret of " + name))

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
@@ -68,11 +69,11 @@ func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.Cre
 	if !errors.As(err, &e) || e.Code == errcode.ShuttingDown || e.Code == errcode.NotOwner {
 		return nil, err
 	}
-	return refused(translate.WithField(e, "transfer.")), nil
+	return refused(ctx, translate.WithField(e, "transfer.")), nil
 }
 
-func refused(e *errcode.Error) *pb.CreateTransferResult {
-	return &pb.CreateTransferResult{Error: translate.ErrorMessage(e)}
+func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
+	return &pb.CreateTransferResult{Error: translate.ErrorIn(caller.Namespace(ctx), e)}
 }
 
 // allWanted checks all transfers. Those that cannot be have a result.
@@ -81,7 +82,7 @@ func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header ht
 	for i, t := range asked {
 		var e *errcode.Error
 		if all[i], e = s.wanted(ctx, t, header); e != nil {
-			results[i] = refused(e)
+			results[i] = refused(ctx, e)
 		}
 	}
 	return all, results
@@ -90,7 +91,7 @@ func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header ht
 // refuseKnown refuses the downloads to places that other transfers have, or had.
 func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) error {
 	writers := map[string][]string{} // ids of transfers by destination
-	query := actors.Query{Direction: request.Download, Limit: maxPage, Brief: true}
+	query := actors.Query{Namespace: caller.Namespace(ctx), Direction: request.Download, Limit: maxPage, Brief: true}
 	for i, w := range all {
 		if results[i] != nil || w.Direction != request.Download {
 			continue
@@ -121,7 +122,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 		others := writers[w.DestinationAccount.S3.Qualify(w.Destination)]
 		// A call that is repeated finds what it has made before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
-			results[i] = refused(&errcode.Error{
+			results[i] = refused(ctx, &errcode.Error{
 				Code: errcode.DestBusy, Field: "transfer.destination.url", Message: "transfer " + others[other] + " writes to this destination, or has done so",
 			})
 		}

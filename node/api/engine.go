@@ -16,9 +16,10 @@ import (
 )
 
 // Engine is what the API needs of the system that runs transfers. Its errors
-// are *[errcode.Error], or those of a context that ended.
+// are *[errcode.Error], or those of a context that ended. All ids and names are qualified,
+// and a method without one works in the namespace of its context.
 type Engine interface {
-	// NewID returns an id for a transfer whose creator has named none.
+	// NewID returns a plain id for a transfer whose creator has named none.
 	NewID(ctx context.Context) string
 	// Create takes a normalized spec. It is idempotent by id; the bool tells
 	// whether the transfer is new.

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -17,13 +18,14 @@ import (
 
 var _ godwitv1connect.GroupServiceHandler = (*service)(nil)
 
-var groups = kind[actors.Group, pb.Group]{checkGroupName, func(g actors.Group) string { return g.State.Spec.Name }, translate.ToGroup}
+var groups = ownedKind(checkGroupName, func(g actors.Group) string { return g.State.Spec.Name }, translate.ToGroup)
 
 func (s *service) CreateGroup(ctx context.Context, req *connect.Request[pb.CreateGroupRequest]) (*connect.Response[pb.Group], error) {
 	spec, e := translate.ToGroupSpec(req.Msg.GetGroup())
 	if e != nil {
 		return nil, e
 	}
+	spec.Name = caller.Qualify(ctx, spec.Name)
 	found, _, err := s.sets.CreateGroup(ctx, spec)
 	if errors.As(err, &e) {
 		err = translate.GroupField(e)
@@ -67,6 +69,7 @@ func (s *service) MoveTransfer(ctx context.Context, req *connect.Request[pb.Move
 	if e != nil {
 		return nil, e
 	}
+	move.ID, move.Other = caller.Qualify(ctx, move.ID), caller.Qualify(ctx, move.Other)
 	return s.changeGroup(ctx, req.Msg.GetName(), group.Change{Move: &move}, "")
 }
 

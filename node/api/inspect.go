@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
@@ -41,7 +42,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	if e != nil {
 		return nil, translate.WithField(e, "transfer.")
 	}
-	found, err := s.engine.Inspect(ctx, spec, content.Validator{ETag: req.Msg.GetEtag(), LastModified: req.Msg.GetLastModified()}, read)
+	found, err := s.engine.Inspect(ctx, spec.In(caller.Namespace(ctx)), content.Validator{ETag: req.Msg.GetEtag(), LastModified: req.Msg.GetLastModified()}, read)
 	if err != nil {
 		return nil, err
 	}

@@ -10,10 +10,12 @@ import (
 
 	"connectrpc.com/connect"
 
+	"godwit/internal/caller"
 	"godwit/node/audit"
 	"godwit/node/gate"
 	"godwit/panics"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // interceptor is around every call. It makes errors those of the API, ends streams when the node
@@ -74,6 +76,9 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 			s.log.ErrorContext(ctx, "API call failed", slog.String("method", method), slog.Any("error", err))
 			event.Fail(&errcode.Error{Code: errcode.Internal})
 		}
+	}
+	if known != nil {
+		err = namespace.PlainError(caller.Namespace(ctx), known)
 	}
 	out, status := gate.Failure(err)
 	gate.WantStatus(ctx, status)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -15,10 +16,11 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"godwit/internal/caller"
 	"godwit/node/gate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
+	"godwit/transfer/namespace"
 )
 
 // How long a link to content works. Players ask again at every seek, so the usual
@@ -29,11 +31,12 @@ const (
 )
 
 func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkContentRequest]) (*connect.Response[pb.LinkContentResponse], error) {
-	id, ttl := req.Msg.GetId(), req.Msg.GetTtl().AsDuration()
+	ttl := req.Msg.GetTtl().AsDuration()
 	if req.Msg.Ttl == nil {
 		ttl = usualLink
 	}
-	if e := request.CheckID(id); e != nil {
+	id, e := transferID(ctx, req.Msg.GetId())
+	if e != nil {
 		return nil, e
 	}
 	if ttl < time.Second || ttl > longestLink {
@@ -46,12 +49,15 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	expires := time.Now().Add(ttl).Truncate(time.Second)
 	query := url.Values{"expires": {strconv.FormatInt(expires.Unix(), 10)}}
 	query.Set("signature", s.signature(id, snap.State.Created, query.Get("expires")))
+	if ns := caller.Namespace(ctx); ns != namespace.Default {
+		query.Set("namespace", ns)
+	}
 	return connect.NewResponse(&pb.LinkContentResponse{
-		Path: strings.Replace(ContentPath, "{id}", url.PathEscape(id), 1) + "?" + query.Encode(), ExpireTime: timestamppb.New(expires),
+		Path: strings.Replace(ContentPath, "{id}", url.PathEscape(req.Msg.GetId()), 1) + "?" + query.Encode(), ExpireTime: timestamppb.New(expires),
 	}), nil
 }
 
-// signature authenticates a link to one transfer: another one that gets the same id
+// signature authenticates a link to one transfer, by its qualified id: another one that gets the same id
 // later has links of its own.
 func (s *service) signature(id string, created time.Time, expires string) string {
 	m := hmac.New(sha256.New, s.pages.key)
@@ -67,14 +73,16 @@ func (s *service) signed(content, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		id, expires := r.PathValue("id"), query.Get("expires")
+		ns := cmp.Or(query.Get("namespace"), namespace.Default)
+		id, expires := namespace.Qualify(ns, r.PathValue("id")), query.Get("expires")
 		snap, err := s.engine.Get(r.Context(), id)
 		until, _ := strconv.ParseInt(expires, 10, 64) // 0 has passed
-		valid := err == nil && hmac.Equal([]byte(query.Get("signature")), []byte(s.signature(id, snap.State.Created, expires)))
+		valid := err == nil && namespace.CheckName(ns) == nil &&
+			hmac.Equal([]byte(query.Get("signature")), []byte(s.signature(id, snap.State.Created, expires)))
 		if !valid || time.Now().Unix() >= until {
 			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is not valid, or not any more: make a new one"))
 			return
 		}
-		content.ServeHTTP(w, r)
+		content.ServeHTTP(w, r.WithContext(caller.WithNamespace(r.Context(), ns)))
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -21,7 +22,7 @@ const (
 )
 
 func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
-	query, err := s.query(req.Msg)
+	query, err := s.query(ctx, req.Msg)
 	if err != nil {
 		return nil, err
 	}
@@ -34,20 +35,20 @@ func (s *service) ListTransfers(ctx context.Context, req *connect.Request[pb.Lis
 		out.Transfers[i] = translate.ToMessage(snap)
 	}
 	if page.Next != nil {
-		out.NextPageToken = s.pages.encode(*page.Next, req.Msg)
+		out.NextPageToken = s.pages.in(ctx).encode(*page.Next, req.Msg)
 	}
 	return connect.NewResponse(out), nil
 }
 
 // query translates a request, or refuses it.
-func (s *service) query(req *pb.ListTransfersRequest) (actors.Query, error) {
+func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (actors.Query, error) {
 	limit, e := pageSize(req)
 	if e != nil {
 		return actors.Query{}, e
 	}
 	q := actors.Query{
-		Labels: req.GetLabels(), Limit: limit,
-		Group: req.GetGroup(), CompletionGroup: req.GetCompletionGroup(), Unacknowledged: req.GetUnacknowledged(),
+		Namespace: caller.Namespace(ctx), Labels: req.GetLabels(), Limit: limit,
+		Group: caller.Qualify(ctx, req.GetGroup()), CompletionGroup: caller.Qualify(ctx, req.GetCompletionGroup()), Unacknowledged: req.GetUnacknowledged(),
 	}
 	for _, status := range req.GetStatuses() {
 		if !translate.Named(status) {
@@ -76,7 +77,7 @@ func (s *service) query(req *pb.ListTransfersRequest) (actors.Query, error) {
 	if q.Order, q.Descending, e = order(req); e != nil {
 		return q, e
 	}
-	after, err := s.pages.decode(req)
+	after, err := s.pages.in(ctx).decode(req)
 	q.After = after
 	return q, err
 }

@@ -1,17 +1,21 @@
 package api
 
 import (
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"godwit/actors"
+	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // pageTokens turns the place where a page ended into an opaque token and back. A
@@ -26,6 +30,11 @@ const (
 	keySize   = 8
 	maxCursor = 512
 )
+
+// in returns the tokens of the namespace of ctx, which are not valid in others.
+func (p pageTokens) in(ctx context.Context) pageTokens {
+	return pageTokens{key: append(slices.Clip(p.key), namespace.Prefix(caller.Namespace(ctx))...)}
+}
 
 // listRequest asks for a page of a list. All its other fields are filters.
 type listRequest interface {

@@ -10,7 +10,6 @@ import (
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 )
 
 // readChunk is the most bytes one message of a read carries. It is what one
@@ -19,7 +18,8 @@ const readChunk = 256 << 10
 
 // ReadTransfer streams the result from an offset, following the writer.
 func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.ReadTransferRequest], stream *connect.ServerStream[pb.ReadTransferResponse]) error {
-	if e := request.CheckID(req.Msg.GetId()); e != nil {
+	id, e := transferID(ctx, req.Msg.GetId())
+	if e != nil {
 		return e
 	}
 	if req.Msg.GetOffset() < 0 {
@@ -28,7 +28,7 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 			Message: "an offset is 0 or more bytes",
 		}
 	}
-	body, err := s.engine.Read(ctx, req.Msg.GetId(), actors.ReadOptions{Offset: req.Msg.GetOffset(), PausedTimeout: actors.NoTimeout})
+	body, err := s.engine.Read(ctx, id, actors.ReadOptions{Offset: req.Msg.GetOffset(), PausedTimeout: actors.NoTimeout})
 	if err != nil {
 		return err
 	}

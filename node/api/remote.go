@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Remotes keeps remotes. *remotes.Registry implements it.
+// Remotes keeps the remotes in the namespace of a context, under their plain names. *remotes.Registry
+// implements it.
 type Remotes interface {
 	backend.Remotes
 	Create(ctx context.Context, r remote.Remote) (remote.Remote, error)

@@ -11,7 +11,6 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
 	"godwit/transfer"
-	"godwit/transfer/request"
 )
 
 // service implements TransferService on an Engine, ClusterService on a Cluster,
@@ -42,26 +41,29 @@ func answer(snap *record.Snapshot, err error) (*connect.Response[pb.Transfer], e
 }
 
 func (s *service) GetTransfer(ctx context.Context, req *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
-	if e := request.CheckID(req.Msg.GetId()); e != nil {
+	id, e := transferID(ctx, req.Msg.GetId())
+	if e != nil {
 		return nil, e
 	}
-	return answer(s.engine.Get(ctx, req.Msg.GetId()))
+	return answer(s.engine.Get(ctx, id))
 }
 
 func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.ExplainTransferRequest]) (*connect.Response[pb.ExplainTransferResponse], error) {
-	if e := request.CheckID(req.Msg.GetId()); e != nil {
+	id, e := transferID(ctx, req.Msg.GetId())
+	if e != nil {
 		return nil, e
 	}
-	snap, reasons, err := s.engine.Explain(ctx, req.Msg.GetId())
+	snap, reasons, err := s.engine.Explain(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: translate.ToMessage(snap), Reasons: reasons}), nil
+	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: translate.ToMessage(snap), Reasons: plainTexts(ctx, reasons)}), nil
 }
 
 // command is the shape of all calls that give one transfer an event.
 func (s *service) command(ctx context.Context, id string, ev transfer.Event, etag string) (*connect.Response[pb.Transfer], error) {
-	if e := request.CheckID(id); e != nil {
+	id, e := transferID(ctx, id)
+	if e != nil {
 		return nil, e
 	}
 	return answer(s.engine.Command(ctx, id, ev, etag))

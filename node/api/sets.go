@@ -6,6 +6,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	"godwit/transfer/errcode"
 )
@@ -42,6 +43,22 @@ func (k kind[T, M]) remove(ctx context.Context, name string, do func(context.Con
 	return do(ctx, name)
 }
 
+// owned is a kind whose names are unique within a namespace. Its methods take plain names, and pass on
+// qualified ones.
+type owned[T, M any] struct{ kind[T, M] }
+
+func ownedKind[T, M any](check func(name string) *errcode.Error, name func(T) string, show func(T) *M) owned[T, M] {
+	return owned[T, M]{kind[T, M]{check, name, show}}
+}
+
+func (k owned[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*connect.Response[M], error) {
+	return k.kind.call(ctx, name, func(ctx context.Context, name string) (T, error) { return do(ctx, caller.Qualify(ctx, name)) })
+}
+
+func (k owned[T, M]) remove(ctx context.Context, name string, do func(context.Context, string) error) error {
+	return k.kind.remove(ctx, name, func(ctx context.Context, name string) error { return do(ctx, caller.Qualify(ctx, name)) })
+}
+
 // fetcher returns entries in order of their names, after the one given.
 type fetcher[T any] func(ctx context.Context, after string, limit int) (page []T, more bool, err error)
 
@@ -52,6 +69,7 @@ func (k kind[T, M]) page(ctx context.Context, tokens pageTokens, req listRequest
 	if e != nil {
 		return nil, "", e
 	}
+	tokens = tokens.in(ctx)
 	place, e := tokens.open(req)
 	if e != nil {
 		return nil, "", e

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/caller"
 	"godwit/node/translate"
 	pb "godwit/protos/godwit/v1"
 	"godwit/protos/godwit/v1/godwitv1connect"
@@ -57,15 +58,15 @@ var _ godwitv1connect.SyncServiceHandler = syncService{}
 
 var (
 	// syncKind shows the current or last run, startedSync the run that a request has started.
-	syncKind = kind[*tree.State, pb.Sync]{tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
+	syncKind = ownedKind(tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
 		return translate.ToSync(s, runOf(s, 0))
-	}}
-	startedSync = kind[*tree.State, pb.Sync]{tree.CheckName, syncKind.name, func(s *tree.State) *pb.Sync {
+	})
+	startedSync = ownedKind(tree.CheckName, syncKind.name, func(s *tree.State) *pb.Sync {
 		if s.Queued {
 			return translate.ToSync(s, runOf(s, nextRun(s)))
 		}
 		return syncKind.show(s)
-	}}
+	})
 )
 
 func nextRun(s *tree.State) int64 {
@@ -100,10 +101,11 @@ func (s syncService) CreateSync(ctx context.Context, req *connect.Request[pb.Cre
 	if e := s.resolveSync(ctx, req.Msg.GetSync()); e != nil {
 		return nil, e
 	}
-	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), func(name string) string { return s.secretOf("webhook of sync " + name) })
+	spec, secret, e := s.names.ToSyncSpec(req.Msg.GetSync(), func(name string) string { return s.secretOf("webhook of sync " + caller.Qualify(ctx, name)) })
 	if e != nil {
 		return nil, e
 	}
+	spec.Name = caller.Qualify(ctx, spec.Name)
 	state, err := s.syncs.Create(ctx, &spec, req.Msg.GetReplace(), req.Msg.GetRun())
 	if errors.As(err, &e) {
 		err = translate.SyncField(e)
@@ -136,7 +138,7 @@ func (s syncService) get(ctx context.Context, name string) (*tree.State, error) 
 	if e := tree.CheckName(name); e != nil {
 		return nil, e
 	}
-	return s.syncs.Get(ctx, name)
+	return s.syncs.Get(ctx, caller.Qualify(ctx, name))
 }
 
 // detailed returns the message for a run, with the failed files if the run has ended.
@@ -151,7 +153,7 @@ func (s syncService) detailed(ctx context.Context, state *tree.State, run *tree.
 	if err != nil { // the counts still say that files have failed
 		s.log.WarnContext(ctx, "cannot read the report of a sync", slog.String("sync", m.GetName()), slog.Any("error", err))
 	}
-	m.Failures = translate.ToSyncFailures(failures)
+	m.Failures = translate.ToSyncFailures(caller.Namespace(ctx), failures)
 	return m
 }
 
@@ -161,7 +163,7 @@ func (s syncService) GetSync(ctx context.Context, req *connect.Request[pb.GetSyn
 		return nil, err
 	}
 	m := s.detailed(ctx, state, runOf(state, 0))
-	m.Runs = translate.ToSyncRuns(state.Runs)
+	m.Runs = translate.ToSyncRuns(caller.Namespace(ctx), state.Runs)
 	return connect.NewResponse(m), nil
 }
 
@@ -171,7 +173,7 @@ func (s syncService) ExplainSync(ctx context.Context, req *connect.Request[pb.Ex
 		return nil, err
 	}
 	run := runOf(state, 0)
-	return connect.NewResponse(&pb.ExplainSyncResponse{Sync: s.detailed(ctx, state, run), Reasons: translate.SyncReasons(state, run)}), nil
+	return connect.NewResponse(&pb.ExplainSyncResponse{Sync: s.detailed(ctx, state, run), Reasons: plainTexts(ctx, translate.SyncReasons(state, run))}), nil
 }
 
 func (s syncService) ListSyncs(ctx context.Context, req *connect.Request[pb.ListSyncsRequest]) (*connect.Response[pb.ListSyncsResponse], error) {
@@ -248,17 +250,17 @@ func (s syncService) ListSyncEntries(ctx context.Context, req *connect.Request[p
 	if e := tree.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(s.syncs.Report(ctx, req.Msg.GetName(), only), stream)
+	return sendSyncEntries(ctx, s.syncs.Report(ctx, caller.Qualify(ctx, req.Msg.GetName()), only), stream)
 }
 
 func (s syncService) VerifySync(ctx context.Context, req *connect.Request[pb.VerifySyncRequest], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
 	if e := tree.CheckName(req.Msg.GetName()); e != nil {
 		return e
 	}
-	return sendSyncEntries(s.syncs.Verify(ctx, req.Msg.GetName(), req.Msg.GetContent()), stream)
+	return sendSyncEntries(ctx, s.syncs.Verify(ctx, caller.Qualify(ctx, req.Msg.GetName()), req.Msg.GetContent()), stream)
 }
 
-func sendSyncEntries(pages iter.Seq2[[]tree.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
+func sendSyncEntries(ctx context.Context, pages iter.Seq2[[]tree.Entry, error], stream *connect.ServerStream[pb.ListSyncEntriesResponse]) error {
 	for page, err := range pages {
 		if err != nil {
 			return err
@@ -266,7 +268,7 @@ func sendSyncEntries(pages iter.Seq2[[]tree.Entry, error], stream *connect.Serve
 		for entries := range slices.Chunk(page, maxBatchEntries) {
 			m := &pb.ListSyncEntriesResponse{Entries: make([]*pb.SyncEntry, len(entries))}
 			for i := range entries {
-				m.Entries[i] = translate.ToSyncEntry(&entries[i])
+				m.Entries[i] = translate.ToSyncEntry(caller.Namespace(ctx), &entries[i])
 			}
 			if err := stream.Send(m); err != nil {
 				return err

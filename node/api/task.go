@@ -15,7 +15,7 @@ import (
 
 var _ godwitv1connect.TaskServiceHandler = (*service)(nil)
 
-var tasks = kind[actors.Task, pb.Task]{request.CheckID, func(t actors.Task) string { return t.State.ID }, translate.ToTask}
+var tasks = ownedKind(request.CheckID, func(t actors.Task) string { return t.State.ID }, translate.ToTask)
 
 func (s *service) GetTask(ctx context.Context, req *connect.Request[pb.GetTaskRequest]) (*connect.Response[pb.Task], error) {
 	return tasks.call(ctx, req.Msg.GetId(), s.sets.Task)

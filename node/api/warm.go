@@ -15,7 +15,7 @@ import (
 // WarmSets is what the API needs of those who keep warm sets. Its errors are those of an
 // [Engine]; a name that no set has is warm.not_found.
 type WarmSets interface {
-	// CreateWarmSet is idempotent by name. Secret is for a webhook that has none; used tells that.
+	// CreateWarmSet is idempotent by name, which is plain only here. Secret is for a webhook that has none; used tells that.
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)
@@ -33,12 +33,12 @@ type warmService struct {
 var _ godwitv1connect.WarmServiceHandler = warmService{}
 
 var (
-	warmSets     = kind[warm.State, pb.WarmSet]{translate.CheckWarmName, func(s warm.State) string { return s.Spec.Name }, translate.ToWarmSet}
-	warmSetsOnly = kind[warm.State, pb.WarmSet]{translate.CheckWarmName, warmSets.name, func(s warm.State) *pb.WarmSet {
+	warmSets     = ownedKind(translate.CheckWarmName, func(s warm.State) string { return s.Spec.Name }, translate.ToWarmSet)
+	warmSetsOnly = ownedKind(translate.CheckWarmName, warmSets.name, func(s warm.State) *pb.WarmSet {
 		m := translate.ToWarmSet(s)
 		m.Items = nil
 		return m
-	}}
+	})
 )
 
 func (s warmService) CreateWarmSet(ctx context.Context, req *connect.Request[pb.CreateWarmSetRequest]) (*connect.Response[pb.WarmSet], error) {

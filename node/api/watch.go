@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 
 	"connectrpc.com/connect"
 
@@ -14,7 +13,6 @@ import (
 	"godwit/panics"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
-	"godwit/transfer/request"
 )
 
 // maxWatched bounds how many transfers one watch may name.
@@ -33,7 +31,7 @@ func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchT
 
 // follow sends nil first: the client learns at once that it is connected.
 func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(*pb.WatchTransfersResponse) error) error {
-	ids, e := watched(req.GetIds())
+	ids, e := watched(ctx, req.GetIds())
 	if e != nil {
 		return e
 	}
@@ -62,22 +60,12 @@ func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, sen
 	}
 }
 
-// watched checks the ids that a call names.
-func watched(ids []string) ([]string, *errcode.Error) {
+// watched checks and qualifies the ids that a call names.
+func watched(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	if len(ids) > maxWatched {
 		return nil, &errcode.Error{Code: errcode.Filter, Field: "ids", Message: "a call names at most 10000 transfers"}
 	}
-	return distinct(ids)
-}
-
-// distinct checks ids, and returns each once.
-func distinct(ids []string) ([]string, *errcode.Error) {
-	for _, id := range ids {
-		if e := request.CheckID(id); e != nil {
-			return nil, e
-		}
-	}
-	return slices.Compact(slices.Sorted(slices.Values(ids))), nil
+	return transferIDs(ctx, ids)
 }
 
 // errClosing is why a stream's context ended when the node stops.

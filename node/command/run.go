@@ -13,6 +13,7 @@ import (
 
 	"godwit/panics"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 const (
@@ -88,10 +89,13 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 }
 
 func (p prepared) command(req Request, out *tail) *exec.Cmd {
+	ns, id := namespace.Split(req.Task)
+	env := append(slices.Clone(p.env), "PATH="+searchPath, "GODWIT_TASK_ID="+id, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt))
+	if ns != namespace.Default {
+		env = append(env, "GODWIT_TASK_NAMESPACE="+ns)
+	}
 	return &exec.Cmd{
-		Path: p.path, Args: p.argv, Dir: "/",
-		Env: append(slices.Clone(p.env),
-			"PATH="+searchPath, "GODWIT_TASK_ID="+req.Task, "GODWIT_TASK_ATTEMPT="+strconv.Itoa(req.Attempt)),
+		Path: p.path, Args: p.argv, Dir: "/", Env: env,
 		Stdin: req.Input, Stdout: out, Stderr: out,
 		SysProcAttr: attributes(),
 	}

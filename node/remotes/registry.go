@@ -14,8 +14,11 @@ import (
 
 	"godwit/actors"
 	"godwit/actors/record"
+	"godwit/internal/caller"
+	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
@@ -26,15 +29,16 @@ const (
 	refreshTimeout = time.Second
 )
 
-// Registry is safe for concurrent use. Its fields must be set before the first call.
+// Registry is safe for concurrent use. Its fields must be set before the first call. Its methods work in
+// the namespace of their context, with plain names.
 type Registry struct {
 	Records *record.Store
-	// Check applies the access rules of the node to a remote.
-	Check func(*remote.Remote) *errcode.Error
+	// Check applies the access rules of a namespace to a remote.
+	Check func(ns string, r *remote.Remote) *errcode.Error
 	// Transfers lists the transfers of all nodes.
 	Transfers func(context.Context, actors.Query) (actors.Page, error)
 
-	cache sync.Map // from name to *entry
+	cache sync.Map // from qualified name to *entry
 }
 
 // entry is the cached copy of a remote. The semaphore guards the other fields, and lets one caller
@@ -43,6 +47,24 @@ type entry struct {
 	*semaphore.Weighted
 	remote *remote.Remote
 	read   time.Time
+}
+
+// In returns the remotes of one namespace, whichever namespace a context has.
+func (g *Registry) In(ns string) backend.Remotes { return inNamespace{g, ns} }
+
+type inNamespace struct {
+	registry *Registry
+	ns       string
+}
+
+// Cached implements [backend.Remotes].
+func (in inNamespace) Cached(ctx context.Context, name string) (*remote.Remote, error) {
+	return in.registry.Cached(caller.WithNamespace(ctx, in.ns), name)
+}
+
+// Current implements [backend.Remotes].
+func (in inNamespace) Current(ctx context.Context, name string) (*remote.Remote, error) {
+	return in.registry.Current(caller.WithNamespace(ctx, in.ns), name)
 }
 
 // Cached implements [backend.Remotes].
@@ -58,6 +80,7 @@ func (g *Registry) Current(ctx context.Context, name string) (*remote.Remote, er
 
 // find returns a remote whose record was read after a time.
 func (g *Registry) find(ctx context.Context, name string, after time.Time) (*remote.Remote, error) {
+	name = caller.Qualify(ctx, name)
 	cached, ok := g.cache.Load(name)
 	if !ok {
 		cached, _ = g.cache.LoadOrStore(name, &entry{Weighted: semaphore.NewWeighted(1)})
@@ -95,17 +118,17 @@ func (g *Registry) find(ctx context.Context, name string, after time.Time) (*rem
 
 // Get reads a remote from the state store.
 func (g *Registry) Get(ctx context.Context, name string) (remote.Remote, error) {
-	return g.Records.Remote(ctx, name)
+	return g.Records.Remote(ctx, caller.Qualify(ctx, name))
 }
 
 // List returns remotes in the order of their names, after the given name.
 func (g *Registry) List(ctx context.Context, after string, limit int) (page []remote.Remote, more bool, err error) {
-	names, err := g.Records.Remotes(ctx, after, limit+1)
+	names, err := g.Records.Remotes(ctx, caller.Namespace(ctx), caller.Qualify(ctx, after), limit+1)
 	if err != nil {
 		return nil, false, err
 	}
 	for _, name := range names[:min(len(names), limit)] {
-		switch r, err := g.Get(ctx, name); {
+		switch r, err := g.Records.Remote(ctx, name); {
 		case err == nil:
 			page = append(page, r)
 		case !errors.Is(err, &errcode.Error{Code: errcode.RemoteNotFound}): // otherwise it was just removed
@@ -120,7 +143,7 @@ var errSame = errors.New("the remote exists with the same settings")
 
 // Create creates a remote. It is idempotent by name.
 func (g *Registry) Create(ctx context.Context, wanted remote.Remote) (remote.Remote, error) {
-	wanted, e := g.normalize(wanted)
+	wanted, e := g.normalize(ctx, wanted)
 	if e != nil {
 		return remote.Remote{}, e
 	}
@@ -154,7 +177,7 @@ func (g *Registry) Update(ctx context.Context, name string, set func(*remote.Rem
 		recipient, hadSecret := r.Recipient(), r.SecretErr != nil || r.Secret != remote.Secret{}
 		set(r)
 		var e *errcode.Error
-		switch *r, e = g.normalize(*r); {
+		switch *r, e = g.normalize(ctx, *r); {
 		case e != nil:
 			return e
 		case newSecret:
@@ -167,15 +190,16 @@ func (g *Registry) Update(ctx context.Context, name string, set func(*remote.Rem
 	})
 }
 
-func (g *Registry) normalize(r remote.Remote) (remote.Remote, *errcode.Error) {
+func (g *Registry) normalize(ctx context.Context, r remote.Remote) (remote.Remote, *errcode.Error) {
 	r, e := r.Normalize()
 	if e == nil {
-		e = g.Check(&r)
+		e = g.Check(caller.Namespace(ctx), &r)
 	}
 	return r, e
 }
 
 func (g *Registry) change(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
+	name = caller.Qualify(ctx, name)
 	defer g.cache.Delete(name)
 	return g.Records.ChangeRemote(ctx, name, change)
 }
@@ -191,6 +215,7 @@ func (g *Registry) Delete(ctx context.Context, name string, force bool) error {
 			return err
 		}
 	}
+	name = caller.Qualify(ctx, name)
 	defer g.cache.Delete(name)
 	return g.Records.DeleteRemote(ctx, name)
 }
@@ -202,7 +227,7 @@ const (
 )
 
 func (g *Registry) checkUnused(ctx context.Context, name string) error {
-	q := actors.Query{Limit: usersPage}
+	q := actors.Query{Namespace: caller.Namespace(ctx), Limit: usersPage}
 	for _, phase := range []transfer.Phase{transfer.PhaseIdle, transfer.PhaseQueued, transfer.PhaseRunning, transfer.PhasePaused} {
 		q.Statuses = append(q.Statuses, phase.Status())
 	}
@@ -214,7 +239,7 @@ func (g *Registry) checkUnused(ctx context.Context, name string) error {
 		var users []string
 		for _, t := range page.Transfers {
 			if spec := &t.State.Spec; spec.SourceAccount.Remote == name || spec.DestinationAccount.Remote == name {
-				users = append(users, spec.ID)
+				users = append(users, namespace.Plain(spec.ID))
 			}
 		}
 		if len(users) > maxUsers {

@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"godwit/internal/caller"
 	pb "godwit/protos/godwit/v1"
 )
 
@@ -20,7 +21,7 @@ const maxAge = pollInterval * 9 / 10
 type cachedTransfers struct {
 	Transfers
 	mu sync.Mutex
-	// answers are the last ones, by request.
+	// answers are the last ones, by namespace and request.
 	answers map[string]*cachedAnswer
 }
 
@@ -52,7 +53,7 @@ func cachedCall[Req, Res any](
 	if err != nil {
 		return nil, err
 	}
-	a := s.answer(string(message.ProtoReflect().Descriptor().Name()) + " " + string(text))
+	a := s.answer(caller.Namespace(ctx) + " " + string(message.ProtoReflect().Descriptor().Name()) + " " + string(text))
 	a.ask.Do(func() {
 		// Other callers wait for the answer even if this one is gone.
 		a.value, a.err = call(context.WithoutCancel(ctx), req)

@@ -8,6 +8,7 @@ package teams
 import (
 	"context"
 	"log/slog"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -49,7 +50,9 @@ type Config struct {
 	HasRecords func(ctx context.Context, ns string) (bool, error)
 	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
 	Announce func(context.Context) error
-	Logger   *slog.Logger
+	// Changed is called after the settings of namespaces have changed. It may be nil, and must not block.
+	Changed func()
+	Logger  *slog.Logger
 }
 
 // Registry is safe for concurrent use. It implements [namespace.Directory].
@@ -132,10 +135,14 @@ func (r *Registry) replace(ctx context.Context, fetch func(context.Context) (*re
 	defer r.store.Release(1)
 	began := time.Now()
 	m, err := fetch(ctx)
-	if err == nil {
-		r.current.Store(newSnapshot(m, began))
+	if err != nil {
+		return err
 	}
-	return err
+	next := newSnapshot(m, began)
+	if last := r.current.Swap(next); r.cfg.Changed != nil && !reflect.DeepEqual(last.settings, next.settings) {
+		r.cfg.Changed()
+	}
+	return nil
 }
 
 // change changes the record and tells the other nodes.

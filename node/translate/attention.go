@@ -4,6 +4,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 )
 
 // What a transfer has besides its request: whom it asks, and whom it tells.
@@ -14,7 +15,7 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	m.Notifications = fromNotifications(spec.Notifications)
 	m.AttentionTtl = span(spec.AttentionTTL)
 	m.AttentionDeadline = moment(st.AttentionDeadline)
-	m.AttemptHistory = attempts(st.History)
+	m.AttemptHistory = attempts(namespace.Of(spec.ID), st.History)
 	if spec.BodySource != "" {
 		m.BodySource = &pb.Endpoint{Url: locator.RedactURL(spec.BodySource)}
 	}
@@ -26,12 +27,12 @@ func fillAfter(m *pb.Transfer, st *transfer.State) {
 	}
 }
 
-func attempts(in []transfer.Attempt) []*pb.Attempt {
+func attempts(ns string, in []transfer.Attempt) []*pb.Attempt {
 	var out []*pb.Attempt
 	for _, a := range in {
 		m := &pb.Attempt{Time: moment(a.Time), Url: locator.RedactURL(a.URL), StatusCode: int32(a.Status), Offset: a.Offset, Node: a.Node}
 		if a.Err != nil {
-			m.Error = ErrorMessage(a.Err)
+			m.Error = ErrorIn(ns, a.Err)
 		}
 		out = append(out, m)
 	}

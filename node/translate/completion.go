@@ -12,6 +12,7 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
@@ -142,12 +143,12 @@ func CompletionField(e *errcode.Error) *errcode.Error {
 func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	st, spec := &c.State, &c.State.Spec
 	m := &pb.CompletionGroup{
-		Id:      spec.ID,
+		Id:      namespace.Plain(spec.ID),
 		Enabled: st.Phase != completion.PhaseOpen,
 		Status:  enumValue[pb.CompletionGroup_Status](pb.CompletionGroup_Status_value, string(st.Phase)),
 		Members: &pb.CompletionMembers{
 			Total: int32(c.Total), Completed: int32(c.Completed), Failed: int32(c.Failed), Canceled: int32(c.Canceled),
-			WaitingOn: c.WaitingOn,
+			WaitingOn: namespace.PlainAll(c.WaitingOn),
 		},
 		Policy:          enumValue[pb.CompletionGroup_Policy](pb.CompletionGroup_Policy_value, string(spec.Policy)),
 		Quorum:          int32(spec.Quorum),
@@ -155,7 +156,7 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 		AutoEnableAfter: span(spec.AutoEnableAfter),
 		StartOnEnable:   &spec.StartOnEnable,
 		Labels:          spec.Labels,
-		Parent:          spec.Parent,
+		Parent:          namespace.Plain(spec.Parent),
 		CreateTime:      moment(st.Created),
 		EnableTime:      moment(st.Enabled),
 		FinishTime:      moment(st.Finished),
@@ -163,11 +164,11 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 		Notifications:   fromNotifications(spec.Notifications),
 	}
 	if st.Err != nil {
-		m.Error = ErrorMessage(st.Err)
+		m.Error = ErrorIn(namespace.Of(spec.ID), st.Err)
 	}
 	if c.Task != nil {
 		m.Task = &pb.TaskSummary{
-			Id: c.Task.State.ID, Status: taskStatus(c.Task.State.Phase), Attempts: int32(c.Task.State.Attempts),
+			Id: namespace.Plain(c.Task.State.ID), Status: taskStatus(c.Task.State.Phase), Attempts: int32(c.Task.State.Attempts),
 		}
 	}
 	showTask(m, spec.Task)

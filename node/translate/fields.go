@@ -8,6 +8,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // refuseOutputOnly refuses fields that only the server sets. Parent is where the
@@ -78,3 +79,6 @@ func ErrorMessage(e *errcode.Error) *pb.Error {
 		Retryable: e.Code.Retryable(), WebErrorStatus: e.WebErrorStatus(),
 	}
 }
+
+// ErrorIn is [ErrorMessage] for an error that may name records of the namespace ns.
+func ErrorIn(ns string, e *errcode.Error) *pb.Error { return ErrorMessage(namespace.PlainError(ns, e)) }

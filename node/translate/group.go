@@ -5,6 +5,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -83,7 +84,7 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 func ToGroup(g actors.Group) *pb.Group {
 	spec := g.State.Spec
 	return &pb.Group{
-		Name:        spec.Name,
+		Name:        namespace.Plain(spec.Name),
 		Behavior:    enumValue[pb.Group_Behavior](pb.Group_Behavior_value, string(spec.Behavior)),
 		Limit:       int32(spec.Limit),
 		StrictOrder: spec.StrictOrder,
@@ -95,7 +96,7 @@ func ToGroup(g actors.Group) *pb.Group {
 		Etag:        g.ETag,
 		Members: &pb.GroupMembers{
 			Total: int32(g.Total), Running: int32(g.Running), Queued: int32(g.Queued), Paused: int32(g.Paused),
-			Order: g.Order,
+			Order: namespace.PlainAll(g.Order),
 		},
 	}
 }

@@ -11,6 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -19,29 +20,27 @@ import (
 func ToMessage(snap *record.Snapshot) *pb.Transfer {
 	st, spec := &snap.State, &snap.State.Spec
 	m := &pb.Transfer{
-		Id:           spec.ID,
-		Direction:    enumValue[pb.Transfer_Direction](pb.Transfer_Direction_value, string(spec.Direction)),
-		Status:       enumValue[pb.Transfer_Status](pb.Transfer_Status_value, st.Phase.Status()),
-		Source:       WithAccount(end(spec.Source), spec.SourceAccount),
-		Destination:  WithAccount(end(spec.Destination), spec.DestinationAccount),
-		Method:       spec.Method,
-		Progress:     progress(snap),
-		Attempts:     int32(st.Attempts),
-		Priority:     enumValue[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, string(spec.Priority)),
-		CostPolicy:   enumValue[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, string(spec.Cost)),
-		IfExists:     enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
-		Response:     response(st),
-		Checksums:    checksums(st),
-		Labels:       spec.Labels,
-		CreateTime:   moment(st.Created),
-		UpdateTime:   moment(st.Updated),
-		FinishTime:   moment(st.Finished),
-		Etag:         snap.ETag,
-		LimitRate:    spec.RateLimit,
-		Skipped:      st.Skipped,
-		CreatedBy:    spec.CreatedBy,
-		CanceledBy:   st.CanceledBy,
-		CancelReason: st.CancelReason,
+		Id:          namespace.Plain(spec.ID),
+		Direction:   enumValue[pb.Transfer_Direction](pb.Transfer_Direction_value, string(spec.Direction)),
+		Status:      enumValue[pb.Transfer_Status](pb.Transfer_Status_value, st.Phase.Status()),
+		Source:      WithAccount(end(spec.Source), spec.SourceAccount),
+		Destination: WithAccount(end(spec.Destination), spec.DestinationAccount),
+		Method:      spec.Method,
+		Progress:    progress(snap),
+		Attempts:    int32(st.Attempts),
+		Priority:    enumValue[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, string(spec.Priority)),
+		CostPolicy:  enumValue[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, string(spec.Cost)),
+		IfExists:    enumValue[pb.ExistsPolicy_IfExists](pb.ExistsPolicy_IfExists_value, string(spec.IfExists)),
+		Response:    response(st),
+		Checksums:   checksums(st),
+		Labels:      spec.Labels,
+		CreateTime:  moment(st.Created),
+		UpdateTime:  moment(st.Updated),
+		FinishTime:  moment(st.Finished),
+		Etag:        snap.ETag,
+		LimitRate:   spec.RateLimit,
+		Skipped:     st.Skipped,
+		CreatedBy:   spec.CreatedBy,
 	}
 	if m.Method == "" && spec.Direction != request.Upload {
 		m.Method = "GET"
@@ -62,6 +61,9 @@ func end(url string) *pb.Endpoint {
 func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	st, spec := &snap.State, &snap.State.Spec
 	plainOptions.Encode(m, spec)
+	ns := namespace.Of(spec.ID)
+	m.Group, m.CompletionGroup = namespace.Plain(spec.Group), namespace.Plain(spec.CompletionGroup)
+	m.CanceledBy, m.CancelReason = namespace.PlainText(ns, st.CanceledBy), namespace.PlainText(ns, st.CancelReason)
 	m.Upload = fromUpload(st)
 	fillAfter(m, st)
 	m.AcknowledgeTime = moment(st.Acknowledged)
@@ -76,10 +78,10 @@ func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	if snap.Node != "" {
 		m.Owner = &pb.Owner{Node: snap.Node, Epoch: int64(snap.Epoch)}
 	}
-	m.WaitReason, m.StartTime = st.WaitReason, moment(spec.Start)
+	m.WaitReason, m.StartTime = namespace.PlainText(ns, st.WaitReason), moment(spec.Start)
 	m.Warnings = warnings(st.Gen.Warning)
 	if st.Err != nil {
-		m.Error = ErrorMessage(st.Err)
+		m.Error = ErrorIn(ns, st.Err)
 	}
 	switch {
 	case st.Phase == transfer.PhaseQueued:

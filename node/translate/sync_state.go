@@ -11,6 +11,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/tree"
 )
 
@@ -23,35 +24,35 @@ var syncStatuses = map[tree.Status]pb.Sync_Status{
 // ToSync returns the message for a sync and one of its runs, which is nil before the first run. The
 // message has no secrets.
 func ToSync(s *tree.State, run *tree.Run) *pb.Sync {
-	m := syncSettings(&s.Spec)
+	m, ns := syncSettings(&s.Spec), namespace.Of(s.Spec.Name)
 	m.CreateTime, m.SuccessTime, m.NextRunTime = moment(s.Created), moment(s.LastSuccess), moment(s.NextRun)
 	m.Status, m.Paused, m.Node, m.Counts = pb.Sync_IDLE, s.Paused, s.Node, &pb.SyncCounts{}
 	if run == nil {
 		return m
 	}
 	m.Status, m.Run, m.DryRun = syncStatuses[run.Status], int32(run.Number), m.GetDryRun() || run.DryRun
-	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), run.TaskID, validText(run.Reason)
+	m.RunTime, m.FinishTime, m.Task, m.Reason = moment(run.Started), moment(run.Finished), namespace.Plain(run.TaskID), validText(namespace.PlainText(ns, run.Reason))
 	m.PendingDeletions, m.UnlistedFolders = int32(run.Counts.Deletable.Files), int32(run.GapCount)
 	m.IndexLost = run.IndexLost
 	m.Counts, m.Progress = syncCounts(run), syncProgress(run)
 	if run.Err != nil {
-		m.Error = entryError(run.Err)
+		m.Error = entryError(ns, run.Err)
 	}
 	return m
 }
 
 // ToSyncRuns returns the summaries of runs.
-func ToSyncRuns(runs []tree.Run) []*pb.SyncRun {
+func ToSyncRuns(ns string, runs []tree.Run) []*pb.SyncRun {
 	all := make([]*pb.SyncRun, len(runs))
 	for i := range runs {
 		run := &runs[i]
 		all[i] = &pb.SyncRun{
 			Run: int32(run.Number), Status: syncStatuses[run.Status], DryRun: run.DryRun,
 			RunTime: moment(run.Started), FinishTime: moment(run.Finished),
-			Counts: syncCounts(run), BytesCopied: syncProgress(run).GetBytesCopied(), Reason: validText(run.Reason),
+			Counts: syncCounts(run), BytesCopied: syncProgress(run).GetBytesCopied(), Reason: validText(namespace.PlainText(ns, run.Reason)),
 		}
 		if run.Err != nil {
-			all[i].Error = entryError(run.Err)
+			all[i].Error = entryError(ns, run.Err)
 		}
 	}
 	return all
@@ -67,9 +68,9 @@ func syncCounts(run *tree.Run) *pb.SyncCounts {
 }
 
 // ToSyncFailures returns the messages for the failures of a run.
-func ToSyncFailures(failures []tree.Failure) (all []*pb.SyncFailure) {
+func ToSyncFailures(ns string, failures []tree.Failure) (all []*pb.SyncFailure) {
 	for _, f := range failures {
-		all = append(all, &pb.SyncFailure{Error: entryError(f.Err), Count: int32(f.Count), Path: entryPath(f.Path)})
+		all = append(all, &pb.SyncFailure{Error: entryError(ns, f.Err), Count: int32(f.Count), Path: entryPath(f.Path)})
 	}
 	return all
 }
@@ -78,8 +79,8 @@ func ToSyncFailures(failures []tree.Failure) (all []*pb.SyncFailure) {
 func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
 
 // entryError is ErrorMessage for an error that may quote a name from a listing.
-func entryError(e *errcode.Error) *pb.Error {
-	m := ErrorMessage(e)
+func entryError(ns string, e *errcode.Error) *pb.Error {
+	m := ErrorIn(ns, e)
 	m.Message = validText(m.GetMessage())
 	return m
 }
@@ -100,7 +101,7 @@ func syncProgress(run *tree.Run) *pb.SyncProgress {
 func syncSettings(spec *tree.Spec) *pb.Sync {
 	f := &spec.Filter
 	m := &pb.Sync{
-		Name: spec.Name, Template: fromTemplate(&spec.Template),
+		Name: namespace.Plain(spec.Name), Template: fromTemplate(&spec.Template),
 		Filter: &pb.SyncFilter{
 			Include: f.Include, Exclude: f.Exclude, MinSize: f.MinSize, MaxSize: f.MaxSize, MinAge: span(f.MinAge), MaxAge: span(f.MaxAge),
 		},
@@ -129,7 +130,7 @@ func syncSettings(spec *tree.Spec) *pb.Sync {
 }
 
 // ToSyncEntry returns the message for an entry of a report, whose outcome is that of the reported run.
-func ToSyncEntry(e *tree.Entry) *pb.SyncEntry {
+func ToSyncEntry(ns string, e *tree.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
 		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != tree.NoAction,
 		Outcome: pb.SyncEntry_Outcome(pb.SyncEntry_Outcome_value[strings.ToUpper(e.Outcome.String())]),
@@ -148,7 +149,7 @@ func ToSyncEntry(e *tree.Entry) *pb.SyncEntry {
 		}
 	}
 	if e.Err != nil {
-		m.Error = entryError(e.Err)
+		m.Error = entryError(ns, e.Err)
 	}
 	return m
 }

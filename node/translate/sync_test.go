@@ -9,6 +9,7 @@ import (
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/tree"
 )
 
@@ -58,7 +59,7 @@ func TestSyncIsShownWithoutSecrets(t *testing.T) {
 
 func TestSyncEntriesKeepTheirOutcome(t *testing.T) {
 	for outcome := tree.New; outcome <= tree.Failed; outcome++ {
-		m := ToSyncEntry(&tree.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
+		m := ToSyncEntry(namespace.Default, &tree.Entry{Path: "a\xff", Outcome: outcome, Err: errcode.Errorf(errcode.PathInvalid, "a\xff")})
 		if _, err := proto.Marshal(m); err != nil || tree.Outcome(m.GetOutcome()) != outcome {
 			t.Errorf("%v: %v, %v", outcome, m.GetOutcome(), err)
 		}

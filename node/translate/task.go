@@ -4,38 +4,40 @@ import (
 	"godwit/actors"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
 // ToTask shows a task to users: where it goes, but no secret and no query.
 func ToTask(t actors.Task) *pb.Task {
 	st := t.State
+	ns, id := namespace.Split(st.ID)
 	m := &pb.Task{
-		Id:              st.ID,
+		Id:              id,
 		Status:          taskStatus(st.Phase),
 		Kind:            enumValue[pb.Task_Kind](pb.Task_Kind_value, string(st.Spec.Kind)),
-		CompletionGroup: st.CompletionGroup,
-		Transfer:        st.Transfer,
+		CompletionGroup: namespace.Plain(st.CompletionGroup),
+		Transfer:        namespace.Plain(st.Transfer),
 		Attempts:        int32(st.Attempts),
 		CreateTime:      moment(st.Created),
 		FinishTime:      moment(st.Finished),
 		Target:          taskTarget(st.Spec),
-		Submitted:       st.Submitted,
+		Submitted:       namespace.PlainAll(st.Submitted),
 		Etag:            t.ETag,
 	}
 	if st.Phase == task.PhasePending {
 		m.NextAttemptTime = moment(st.NotBefore)
 	}
 	if st.Err != nil {
-		m.Error = ErrorMessage(st.Err)
+		m.Error = ErrorIn(ns, st.Err)
 	}
 	for _, attempt := range st.History {
-		m.AttemptHistory = append(m.AttemptHistory, toAttempt(attempt))
+		m.AttemptHistory = append(m.AttemptHistory, toAttempt(ns, attempt))
 	}
 	return m
 }
 
-func toAttempt(a task.Attempt) *pb.TaskAttempt {
+func toAttempt(ns string, a task.Attempt) *pb.TaskAttempt {
 	m := &pb.TaskAttempt{
 		StartTime: moment(a.Start), EndTime: moment(a.End), Node: a.Node,
 		StatusCode: int32(a.Status), Output: a.Output,
@@ -45,7 +47,7 @@ func toAttempt(a task.Attempt) *pb.TaskAttempt {
 		m.ExitCode = &code
 	}
 	if a.Err != nil {
-		m.Error = ErrorMessage(a.Err)
+		m.Error = ErrorIn(ns, a.Err)
 	}
 	return m
 }

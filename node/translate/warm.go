@@ -9,6 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
 )
@@ -75,31 +76,32 @@ func WarmField(e *errcode.Error) *errcode.Error {
 
 // ToWarmSet shows a warm set to users.
 func ToWarmSet(s warm.State) *pb.WarmSet {
+	ns, name := namespace.Split(s.Spec.Name)
 	m := &pb.WarmSet{
-		Name: s.Spec.Name, Cron: s.Spec.Cron, MaxItems: int32(s.Spec.MaxItems), MaxBytes: s.Spec.MaxBytes, Keep: int32(s.Spec.Keep),
+		Name: name, Cron: s.Spec.Cron, MaxItems: int32(s.Spec.MaxItems), MaxBytes: s.Spec.MaxBytes, Keep: int32(s.Spec.Keep),
 		Download: fromTemplate(&s.Spec.Download), CompletionGroup: &pb.CompletionGroup{Notifications: fromNotifications(s.Spec.Group.Notifications)},
-		Running: s.Running, Run: s.Run, CreateTime: moment(s.Created), RunTime: moment(s.Started), SuccessTime: moment(s.Succeeded), NextRunTime: moment(s.Next),
+		Running: s.Running, Run: namespace.Plain(s.Run), CreateTime: moment(s.Created), RunTime: moment(s.Started), SuccessTime: moment(s.Succeeded), NextRunTime: moment(s.Next),
 		LeftOut: int32(s.Omitted), ListWarnings: s.ListWarnings, Counts: map[string]int32{},
 	}
 	if s.Spec.Every > 0 {
 		m.Every = durationpb.New(s.Spec.Every)
 	}
 	if s.Err != nil {
-		m.Error = ErrorMessage(s.Err)
+		m.Error = ErrorIn(ns, s.Err)
 	}
 	showTask(m.CompletionGroup, s.Spec.Group.Task)
 	for i := range s.Items {
-		item := toWarmItem(&s.Items[i])
+		item := toWarmItem(ns, &s.Items[i])
 		m.Items = append(m.Items, item)
 		m.Counts[strings.ToLower(Word(item.GetOutcome(), "pending"))]++
 	}
 	return m
 }
 
-func toWarmItem(i *warm.Item) *pb.WarmItem {
-	m := &pb.WarmItem{Url: locator.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: i.Transfer}
+func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
+	m := &pb.WarmItem{Url: locator.ShownLocation(i.URL), Outcome: enumValue[pb.WarmItem_Outcome](pb.WarmItem_Outcome_value, string(i.Outcome)), Transfer: namespace.Plain(i.Transfer)}
 	if i.Err != nil {
-		m.Error = ErrorMessage(i.Err)
+		m.Error = ErrorIn(ns, i.Err)
 	}
 	if latest := i.Latest(); latest != nil {
 		m.Destination, m.Size, m.Time = latest.Destination, latest.Size, moment(latest.Time)

@@ -6,6 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+
+	"godwit/storage"
 )
 
 // readDirBatch is how many names are read from a folder at a time.
@@ -17,6 +19,9 @@ const readDirBatch = 1024
 func (o *Objects) ReadDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)
+	if o.isExcluded(name) {
+		return o.fail(op, name, storage.ErrOutside)
+	}
 	outer, err := o.openPath(filepath.Clean(top), false)
 	if err != nil {
 		return o.fail(op, name, err)

@@ -32,10 +32,11 @@ const (
 // wholly described by its partial file and its journal, so that another
 // process can go on with it at any moment.
 type Objects struct {
-	roots   []string
-	buffers *storage.BufferPool
-	syncs   *dirSync
-	folders *folders
+	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
+	roots, excluded []string
+	buffers         *storage.BufferPool
+	syncs           *dirSync
+	folders         *folders
 	// top is the folder below which no link is followed; "" for none.
 	top string
 	// umask applies to new files and folders. The system applies ownUmask, that of the process.
@@ -61,6 +62,9 @@ func OpenObjects(cfg Config) (*Objects, error) {
 			return nil, disk.Error("open objects", root, storage.ErrUnavailable, err)
 		}
 		_ = r.Close()
+	}
+	if len(cfg.Roots) == 0 {
+		cfg.Roots = nil
 	}
 	mask := Umask()
 	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
@@ -261,6 +265,9 @@ func (o *Objects) openNamed(ctx context.Context, op, name string, create bool) (
 	}
 	if err := checkName(op, name); err != nil {
 		return nil, err
+	}
+	if o.isExcluded(name) {
+		return nil, o.fail(op, name, storage.ErrOutside)
 	}
 	p, err := o.open(name, create)
 	if err != nil {

@@ -62,13 +62,8 @@ func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
 // inside its root. os.Root refuses absolute links wherever they lead. The result is opened through
 // the root again, so that a link that changes meanwhile cannot lead out.
 func (o *Objects) resolveLinks(path string) (target string, inside bool) {
-	existing, missing := path, ""
-	target, err := filepath.EvalSymlinks(existing)
-	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
-		existing, missing = filepath.Dir(existing), filepath.Join(filepath.Base(existing), missing)
-		target, err = filepath.EvalSymlinks(existing)
-	}
-	if target = filepath.Join(target, missing); err != nil || len(o.roots) == 0 {
+	target, err := realPath(path)
+	if err != nil || o.roots == nil {
 		return target, err == nil
 	}
 	root := o.rootOf(path)
@@ -78,6 +73,17 @@ func (o *Objects) resolveLinks(path string) (target string, inside bool) {
 	}
 	rest, err := filepath.Rel(realRoot, target)
 	return filepath.Join(root, rest), err == nil && filepath.IsLocal(rest)
+}
+
+// realPath resolves the symbolic links in the part of a path that exists.
+func realPath(path string) (string, error) {
+	existing, missing := path, ""
+	target, err := filepath.EvalSymlinks(existing)
+	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
+		existing, missing = filepath.Dir(existing), filepath.Join(filepath.Base(existing), missing)
+		target, err = filepath.EvalSymlinks(existing)
+	}
+	return filepath.Join(target, missing), err
 }
 
 // openPath opens a folder from its root.
@@ -108,7 +114,7 @@ const folderSuffix = "/."
 // its configured root or, if there are none, the deepest folder that exists. rest is the path from
 // there.
 func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) {
-	if len(o.roots) > 0 {
+	if o.roots != nil {
 		root := o.rootOf(folder)
 		if root == "" {
 			return nil, "", storage.ErrOutside

@@ -18,7 +18,7 @@ import (
 // ErrNotFolder if it is below one.
 func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
 	const op = "stat"
-	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
+	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) && !o.isExcluded(name) {
 		return storage.ObjectInfo{}, o.fail(op, name, fs.ErrNotExist)
 	}
 	f, info, err := o.openObject(ctx, op, name)
@@ -32,7 +32,7 @@ func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, er
 // isMissing tells that nothing has a name, for less than it costs to open its folder: each new
 // download asks.
 func (o *Objects) isMissing(name string) bool {
-	if len(o.roots) == 0 {
+	if o.roots == nil {
 		_, err := os.Stat(name)
 		return errors.Is(err, fs.ErrNotExist)
 	}

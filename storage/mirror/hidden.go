@@ -36,7 +36,7 @@ func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {
 			return true
 		}
 		reported = own
-		return yield(tree.File{Path: own, Err: errcode.Errorf(errcode.PathDenied, "godwit keeps its state or its keys at this path of the destination; exclude the path")})
+		return yield(tree.File{Path: own, Err: errcode.Errorf(errcode.PathDenied, "this path of the destination has the state or the keys of godwit, or belongs to another namespace; exclude the path")})
 	}
 }
 

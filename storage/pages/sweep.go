@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"math"
+	"path"
 	"strconv"
 	"strings"
 
@@ -97,7 +98,7 @@ func Owners(ctx context.Context, objects Objects) (owners []Owner, _ error) {
 			return nil, err
 		}
 		folder, _, isPage := strings.Cut(strings.TrimPrefix(object.Key, Root), "/")
-		name, _, _ := strings.Cut(folder, ".")
+		name := strings.TrimSuffix(folder, path.Ext(folder))
 		if owner := (Owner{name, Root + folder + "/"}); isPage && name != "" && (len(owners) == 0 || owners[len(owners)-1] != owner) {
 			owners = append(owners, owner)
 		}

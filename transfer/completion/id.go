@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"strconv"
 	"strings"
+
+	"godwit/transfer/namespace"
 )
 
 // maxID is the longest id in bytes.
@@ -27,10 +29,14 @@ func withRun(group, run string) string {
 	return group + "-" + run
 }
 
-// derive adds a prefix to an id. If the result is too long, its end is replaced by a digest and it
+// derive adds a prefix to an id, within its namespace. If the result is too long, its end is replaced by a digest and it
 // has exactly the maximum length, which no other result has. So different ids have different
 // results.
 func derive(prefix, id string) string {
+	return namespace.Derive(id, func(id string) string { return withPrefix(prefix, id) })
+}
+
+func withPrefix(prefix, id string) string {
 	if len(prefix)+len(id) < maxID {
 		return prefix + id
 	}
@@ -45,7 +51,8 @@ const retrySuffix = "-r"
 // RetryID returns the id of the group that retries another one: id-r1, then id-r2 for a retry of
 // that group.
 func RetryID(parent Spec) string {
-	base, number := parent.ID, 0
+	ns, base := namespace.Split(parent.ID)
+	number := 0
 	if i := strings.LastIndex(base, retrySuffix); i > 0 && parent.Parent != "" {
 		if n, err := strconv.Atoi(base[i+len(retrySuffix):]); err == nil {
 			base, number = base[:i], n
@@ -58,5 +65,5 @@ func RetryID(parent Spec) string {
 		digest := "-" + hex.EncodeToString(sum[:8])
 		base = base[:maxID-room-len(digest)] + digest
 	}
-	return base + retrySuffix + strconv.Itoa(number+1)
+	return namespace.Qualify(ns, base+retrySuffix+strconv.Itoa(number+1))
 }

@@ -68,3 +68,17 @@ func Plain(qualified string) string {
 	_, id := Split(qualified)
 	return id
 }
+
+// Derive returns the id that derive makes of a plain id, in the namespace of the qualified id.
+func Derive(qualified string, derive func(plain string) string) string {
+	ns, id := Split(qualified)
+	return Qualify(ns, derive(id))
+}
+
+// Prefix returns the beginning of the qualified ids of a namespace, "" for [Default].
+func Prefix(ns string) string {
+	if ns == Default {
+		return ""
+	}
+	return marker + ns + separator
+}

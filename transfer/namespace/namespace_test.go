@@ -46,3 +46,15 @@ func FuzzAnIDStaysInItsNamespace(f *testing.F) {
 		}
 	})
 }
+
+func TestPlainText(t *testing.T) {
+	for _, tc := range []struct{ ns, text, want string }{
+		{"ml", "_ml.a waits for _ml.b (_ml.c)", "a waits for b (c)"},
+		{"ml", "cannot open /srv/_ml.csv or data_ml.csv", "cannot open /srv/_ml.csv or data_ml.csv"},
+		{"default", "no file _index.html", "no file _index.html"},
+	} {
+		if got := namespace.PlainText(tc.ns, tc.text); got != tc.want {
+			t.Errorf("PlainText(%q, %q) = %q, want %q", tc.ns, tc.text, got, tc.want)
+		}
+	}
+}

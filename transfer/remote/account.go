@@ -119,3 +119,8 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 func NoProfiles(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "a service does not use the AWS profiles of its host; create a remote with an access key")
 }
+
+// NoIdentity returns the error with which a service refuses its own S3 credentials to a namespace.
+func NoIdentity(field string) *errcode.Error {
+	return errcode.Invalid(errcode.Field, field, "the S3 credentials of the service belong to the namespace default; use a remote with an access key, or unsigned requests")
+}

@@ -9,6 +9,7 @@ import (
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
@@ -51,11 +52,11 @@ func isDerived(id string) bool {
 // Identity returns what a repeated request for a download has in common with the first one: the id, if
 // the user chose it, and what decides about the content. It contains secrets.
 func (s *Spec) Identity() string {
-	id := s.ID
+	ns, id := namespace.Split(s.ID)
 	if isDerived(id) {
 		id = ""
 	}
-	identity := []string{id, s.Source, s.Method, string(s.Body), s.SHA256, s.Declared.String()}
+	identity := []string{namespace.Prefix(ns) + id, s.Source, s.Method, string(s.Body), s.SHA256, s.Declared.String()}
 	if account := s.SourceAccount.Identity(); account != "" {
 		identity = append(identity, account)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // ChannelLog is the channel that every node has: its log.
@@ -95,7 +96,7 @@ func (n Notice) Render(text string) (string, *errcode.Error) {
 
 func (n Notice) values() map[string]string {
 	return map[string]string{
-		"id": n.ID, "status": n.Status, "error": n.Error,
+		"id": namespace.Plain(n.ID), "status": n.Status, "error": n.Error,
 		"total": strconv.Itoa(n.Total), "completed": strconv.Itoa(n.Completed),
 		"failed": strconv.Itoa(n.Failed), "canceled": strconv.Itoa(n.Canceled),
 	}

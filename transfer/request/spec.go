@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
@@ -54,6 +55,8 @@ const (
 // A field with the tag "option" is copied to and from the field of that name in the Transfer of
 // the API and in the Spec of the record. Such a field is shown and stored in the clear.
 type Spec struct {
+	// ID, Group and CompletionGroup are plain in a request and a template, and qualified in a transfer;
+	// see [Spec.In].
 	ID        string
 	Direction Direction
 	// Source is the canonical URL to fetch; Mirrors are further URLs of the
@@ -143,6 +146,12 @@ type Spec struct {
 	Traceparent string
 	// CreatedBy is the name of the authenticated caller who created the transfer, or "".
 	CreatedBy string
+}
+
+// In returns a normalized spec as a transfer of the namespace ns, with qualified ids.
+func (s Spec) In(ns string) Spec {
+	s.ID, s.Group, s.CompletionGroup = namespace.Qualify(ns, s.ID), namespace.Qualify(ns, s.Group), namespace.Qualify(ns, s.CompletionGroup)
+	return s
 }
 
 // HasAccount reports whether an end has a remote or its own S3 settings.

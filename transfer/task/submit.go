@@ -10,6 +10,7 @@ import (
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -18,9 +19,11 @@ import (
 type Vars struct{ ID, Name, Destination, Group, Task string }
 
 // VarsOf returns the variables for a member of a group. Member is its id, destination its
-// canonical destination.
+// canonical destination. The variables have plain ids.
 func VarsOf(member, destination, group, task string) Vars {
-	return Vars{ID: member, Name: lastSegment(destination), Destination: destination, Group: group, Task: task}
+	return Vars{
+		ID: namespace.Plain(member), Name: lastSegment(destination), Destination: destination, Group: namespace.Plain(group), Task: namespace.Plain(task),
+	}
 }
 
 // lastSegment returns the last segment of a destination's path, decoded unless the result would have

@@ -13,6 +13,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/schedule"
 	"godwit/transfer/task"
@@ -107,7 +108,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 // file only if the entry has a destination. It has no rate limit.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := below(s.Template, e.Path)
-	f.ID, f.RateLimit, f.IfExists = id, 0, request.IfExistsFail
+	f.ID, f.RateLimit, f.IfExists = namespace.Plain(id), 0, request.IfExistsFail
 	f.RemoteTime = f.Direction == request.Download
 	if e.Destination != nil {
 		f.IfExists = request.IfExistsOverwrite
@@ -117,7 +118,8 @@ func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	} else {
 		f.Declared = sum
 	}
-	return request.Normalize(f)
+	f, err := request.Normalize(f)
+	return f.In(namespace.Of(s.Name)), err
 }
 
 // below returns the template for one path.

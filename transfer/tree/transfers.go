@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
+
+	"godwit/transfer/namespace"
 )
 
 const (
@@ -20,11 +22,14 @@ func TransferID(sync, path string) string {
 }
 
 // TransferPrefix returns the beginning of the ids of a sync's transfers.
-func TransferPrefix(sync string) string { return transferPrefix + sync + "." }
+func TransferPrefix(sync string) string {
+	return namespace.Derive(sync, func(name string) string { return transferPrefix + name + "." })
+}
 
 // SyncOfTransfer returns the name of the sync in a [TransferID], and false for other ids.
 func SyncOfTransfer(id string) (name string, ok bool) {
+	ns, id := namespace.Split(id)
 	rest, ok := strings.CutPrefix(id, transferPrefix)
 	name, hash, _ := strings.Cut(rest, ".")
-	return name, ok && len(hash) == hex.EncodedLen(pathHashSize)
+	return namespace.Qualify(ns, name), ok && len(hash) == hex.EncodedLen(pathHashSize)
 }

@@ -10,6 +10,7 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -21,8 +22,9 @@ const Label = "warm-set"
 func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	d := s.Spec.Download
 	d.Source, d.Mirrors, d.Destination = i.URL, slices.Clone(i.Mirrors), s.destination(i)
-	d.ID = s.Run + "-" + request.DeriveID(i.Name, "")[1:17]
-	d.CompletionGroup = s.Run
+	ns, run := namespace.Split(s.Run)
+	d.ID = run + "-" + request.DeriveID(i.Name, "")[1:17]
+	d.CompletionGroup = run
 	if latest := i.Latest(); latest != nil && latest.Destination != d.Destination {
 		d.Previous = latest.Destination
 	}
@@ -30,14 +32,14 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	if d.Labels == nil {
 		d.Labels = map[string]string{}
 	}
-	d.Labels[Label] = s.Spec.Name
+	d.Labels[Label] = namespace.Plain(s.Spec.Name)
 	if i.Size > 0 {
 		d.Size = i.Size
 	}
 	if i.Checksum != "" {
 		sum, e := content.ReadChecksum(i.Checksum)
 		if e != nil {
-			return d, e
+			return d.In(ns), e
 		}
 		if sum.Algorithm == "sha256" {
 			d.SHA256 = sum.Digits
@@ -46,7 +48,7 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 		}
 	}
 	if locator.SchemeOf(i.URL).IsLocal() && locator.SchemeOf(s.Spec.Download.Source).IsRemote() {
-		return d, invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
+		return d.In(ns), invalid(errcode.URLScheme, "source", "a list on a server must not name local files")
 	}
 	d.SourceAccount = d.SourceAccount.Follow(s.Spec.Download.Source, i.URL)
 	d.Headers = s.headers(i.URL)
@@ -54,7 +56,8 @@ func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 		d.Headers = slices.DeleteFunc(slices.Clone(d.Headers), remote.Header.IsAuthorization)
 	}
 	d.Headers = slices.Concat(d.Headers, i.Headers)
-	return request.Normalize(d)
+	d, e := request.Normalize(d)
+	return d.In(ns), e
 }
 
 // destination returns the destination of an item's next version. If several versions are kept,

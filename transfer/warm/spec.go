@@ -7,6 +7,7 @@ import (
 	"godwit/transfer/completion"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/schedule"
 )
@@ -44,7 +45,9 @@ type Spec struct {
 }
 
 // GroupID returns the id in a set's template for completion groups.
-func GroupID(name string) string { return groupPrefix + name }
+func GroupID(name string) string {
+	return namespace.Derive(name, func(name string) string { return groupPrefix + name })
+}
 
 // CheckName checks the name of a set.
 func CheckName(name string) *errcode.Error {

@@ -10,6 +10,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -65,7 +66,7 @@ func EntryOf(s *transfer.State) Entry {
 	return Entry{
 		ID: s.Spec.ID,
 		common: unique.Make(common{
-			Kind: Kind{s.Phase.Status(), s.Spec.Direction}, priority: s.Spec.Priority, host: places.Host(s.Spec.RemoteURL()),
+			Kind: Kind{s.Phase.Status(), s.Spec.Direction, namespace.Of(s.Spec.ID)}, priority: s.Spec.Priority, host: places.Host(s.Spec.RemoteURL()),
 			group: s.Spec.Group, completionGroup: s.Spec.CompletionGroup, attention: attentionOf(s), labels: request.LabelText(s.Spec.Labels),
 			untouched: s.Attempts == 0 && s.Started.IsZero() && !s.Spec.WhileAttached,
 		}),
@@ -103,7 +104,7 @@ func DestinationKey(s *request.Spec) string {
 	return s.DestinationAccount.S3.Qualify(s.Destination)
 }
 
-// Kind returns status and direction of the transfer.
+// Kind returns status, direction and namespace of the transfer.
 func (e *Entry) Kind() Kind { return e.common.Value().Kind }
 
 // Phase returns the phase of the transfer, as far as its status shows it.
@@ -183,7 +184,7 @@ func (e *Entry) Fail(why errcode.Code) {
 func FaultyEntry(id string, fault *errcode.Error) Entry {
 	return Entry{
 		ID: id, size: content.UnknownSize, Fault: fault,
-		common: unique.Make(common{Kind: Kind{transfer.PhaseFailed.Status(), request.Download}, attention: fault.Code}),
+		common: unique.Make(common{Kind: Kind{transfer.PhaseFailed.Status(), request.Download, namespace.Of(id)}, attention: fault.Code}),
 	}
 }
 

@@ -29,17 +29,21 @@ type Index struct {
 	// not show it: new ones, and retried ones.
 	claims  map[string]string
 	running map[string]struct{}
-	// ordered has all entries; attention counts those that need a user, by code.
+	// ordered has all entries; attention counts those that need a user, and totals counts all by a
+	// kind without namespace.
 	ordered   *entryCatalog
 	byTerm    termIndex
-	attention map[string]int32
+	attention map[attentionKey]int32
+	totals    map[Kind]int
 }
+
+type attentionKey struct{ namespace, code string }
 
 // NewIndex returns an empty index.
 func NewIndex(meter Meter) *Index {
 	return &Index{
 		meter: meter, shards: map[int]map[string]*Entry{}, byDestination: map[string][]*Entry{}, claims: map[string]string{},
-		running: map[string]struct{}{}, ordered: newCatalog(), byTerm: termIndex{}, attention: map[string]int32{},
+		running: map[string]struct{}{}, ordered: newCatalog(), byTerm: termIndex{}, attention: map[attentionKey]int32{}, totals: map[Kind]int{},
 	}
 }
 
@@ -105,15 +109,17 @@ func (x *Index) releaseClaim(e *Entry) {
 // count updates the counts after an entry was added or removed.
 func (x *Index) count(e *Entry, by int32) {
 	k := e.Kind()
+	total := Kind{Status: k.Status, Direction: k.Direction}
+	x.totals[total] += int(by)
 	if x.meter != nil {
-		x.meter.Transfers(k.Status, string(k.Direction), x.ordered.count(k))
+		x.meter.Transfers(k.Status, string(k.Direction), x.totals[total])
 	}
-	code := string(e.common.Value().attention)
-	if code == "" {
+	key := attentionKey{k.Namespace, string(e.common.Value().attention)}
+	if key.code == "" {
 		return
 	}
-	if x.attention[code] += by; x.attention[code] == 0 {
-		delete(x.attention, code)
+	if x.attention[key] += by; x.attention[key] == 0 {
+		delete(x.attention, key)
 	}
 }
 
@@ -212,15 +218,23 @@ func (x *Index) SomeRunning(limit int) []string {
 	return ids
 }
 
-// Counts returns the number of transfers by status, and of those that need a user by error code.
-func (x *Index) Counts() (transfers, attention map[string]int32) {
+// Counts returns the number of transfers by status, and of those that need a user by error code: in
+// one namespace, or in all if ns is "".
+func (x *Index) Counts(ns string) (transfers, attention map[string]int32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	transfers = map[string]int32{}
+	transfers, attention = map[string]int32{}, map[string]int32{}
 	for _, k := range x.ordered.Kinds() {
-		transfers[k.Status] += int32(x.ordered.count(k))
+		if ns == "" || ns == k.Namespace {
+			transfers[k.Status] += int32(x.ordered.count(k))
+		}
 	}
-	return transfers, maps.Clone(x.attention)
+	for key, n := range x.attention {
+		if ns == "" || ns == key.namespace {
+			attention[key.code] += n
+		}
+	}
+	return transfers, attention
 }
 
 // Each visits, in order, the entries that may match a query, until visit returns false.

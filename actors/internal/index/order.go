@@ -10,6 +10,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -25,11 +26,12 @@ func (q *Query) Compare(a, b Cursor) int {
 type Kind struct {
 	Status    string
 	Direction request.Direction
+	Namespace string
 }
 
 // matches reports whether a query selects entries of a kind.
 func (k Kind) matches(q *Query) bool {
-	return (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
+	return q.Includes(k.Namespace) && (len(q.Statuses) == 0 || slices.Contains(q.Statuses, k.Status)) && (q.Direction == "" || q.Direction == k.Direction)
 }
 
 // Matches reports whether a query selects an entry.
@@ -50,7 +52,7 @@ func (e *Entry) Matches(q *Query) bool {
 			return false
 		}
 	}
-	return q.Search == "" || containsFold(e.ID, q.Search) || containsFold(e.urls, q.Search) || containsFold(e.Destination, q.Search)
+	return q.Search == "" || containsFold(namespace.Plain(e.ID), q.Search) || containsFold(e.urls, q.Search) || containsFold(e.Destination, q.Search)
 }
 
 // containsFold is a case-insensitive strings.Contains without a copy.

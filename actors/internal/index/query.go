@@ -1,12 +1,17 @@
 package index
 
 import (
+	"cmp"
+
 	"godwit/actors/record"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
 // Query selects transfers for List.
 type Query struct {
+	// Namespace is the only one whose transfers are selected; "" means the default namespace.
+	Namespace string
 	// Statuses are API names; none means all.
 	Statuses  []string
 	Labels    map[string]string
@@ -35,6 +40,9 @@ type Query struct {
 	// Limit is at least 1.
 	Limit int
 }
+
+// Includes reports whether a namespace is that of the query.
+func (q *Query) Includes(ns string) bool { return ns == cmp.Or(q.Namespace, namespace.Default) }
 
 // Cursor is a position in a list: a time in nanoseconds since 1970 or a size, as its
 // order says, and then the id.

@@ -16,6 +16,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -94,7 +95,8 @@ func decodeSummary(m *recordpb.EndedRecord) Summary {
 		s.Entry = &Entry{
 			ID: m.GetId(),
 			common: unique.Make(common{
-				Kind: Kind{m.GetStatus(), request.Direction(m.GetDirection())}, priority: request.Priority(m.GetPriority()), host: m.GetHost(),
+				Kind:     Kind{m.GetStatus(), request.Direction(m.GetDirection()), namespace.Of(m.GetId())},
+				priority: request.Priority(m.GetPriority()), host: m.GetHost(),
 				group: m.GetGroup(), completionGroup: m.GetCompletionGroup(), attention: errcode.Code(m.GetAttention()), labels: m.GetLabels(),
 			}),
 			created: m.GetCreated(), finished: m.GetFinished(), size: m.GetSize(), Destination: m.GetDestination(), urls: m.GetUrls(),

@@ -13,6 +13,7 @@ import (
 
 	"godwit/actors/internal/tracing"
 	"godwit/transfer"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
@@ -61,5 +62,5 @@ func announcementID(s *transfer.State, index int) string {
 	sum := sha256.Sum256([]byte(s.Spec.ID + "\x00" + s.Phase.Status() + "\x00" + s.Finished.UTC().Format(time.RFC3339Nano) + "\x00" +
 		s.AttentionDeadline.UTC().Format(time.RFC3339Nano)))
 	digest := base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:16])
-	return fmt.Sprintf("note%d_%s", index, strings.ToLower(digest))
+	return namespace.Qualify(namespace.Of(s.Spec.ID), fmt.Sprintf("note%d_%s", index, strings.ToLower(digest)))
 }

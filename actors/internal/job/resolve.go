@@ -9,16 +9,18 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"godwit/actors/internal/tracing"
+	"godwit/internal/caller"
 	"godwit/internal/webhook"
 	"godwit/transfer"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
 // Resolver asks the endpoint of a user for another URL or other headers of a
 // transfer that a declared status has paused. Implementations are safe for
 // concurrent use. The question's body is the JSON of an event; its id is the same when it
-// is asked again after a failure of the node.
+// is asked again after a failure of the node. The context has the namespace of the transfer.
 type Resolver interface {
 	Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
 }
@@ -48,13 +50,14 @@ func (t *job) resolve(ctx actor.Context) {
 	}
 	resolver, spec := t.cfg.Resolver, &t.state.Spec
 	question := webhook.Delivery{
-		URL: spec.Resolver.URL, Secret: spec.Resolver.Secret, ID: id, Headers: tracing.Carry(nil, spec.Traceparent), Body: body,
+		URL: spec.Resolver.URL, Secret: spec.Resolver.Secret, ID: namespace.Plain(id), Headers: tracing.Carry(nil, spec.Traceparent), Body: body,
 	}
+	ns := namespace.Of(t.ID)
 	t.Go(ctx, func(c context.Context) any {
 		if resolver == nil {
 			return &eventReported{event: transfer.Resolved{}}
 		}
-		c, cancel := context.WithTimeout(c, resolveTimeout)
+		c, cancel := context.WithTimeout(caller.WithNamespace(c, ns), resolveTimeout)
 		defer cancel()
 		answer, err := resolver.Resolve(c, question)
 		ev, why := resolved(answer, err)
@@ -71,7 +74,7 @@ func questionID(s *transfer.State) string {
 }
 
 func questionOf(s *transfer.State, id string) webhook.Event {
-	data := questionData{ID: s.Spec.ID, Source: locator.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
+	data := questionData{ID: namespace.Plain(s.Spec.ID), Source: locator.RedactURL(s.SourceURL()), Deadline: s.AttentionDeadline.UTC()}
 	if s.Err != nil {
 		data.Status, data.Code = s.Err.Status, string(s.Err.Code)
 	}

@@ -32,7 +32,7 @@ func locationOf(spec *request.Spec, url string) backend.Location {
 // Backend returns the backend for a URL of a transfer. Call Guard.Check before changing anything
 // through it; the results of Of and UploadsOf do that themselves.
 func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error) {
-	return s.forTransfer(spec).Backends.Resolve(locationOf(spec, url))
+	return s.forTransfer(spec).resolve(locationOf(spec, url))
 }
 
 // Of returns the store for a URL of a transfer, nil if there is none. For S3 it is the server
@@ -58,7 +58,7 @@ func (s Stores) partsAt(at backend.Location) storage.ObjectStore {
 	if at.URL == "" {
 		return nil
 	}
-	b, _ := s.Backends.Resolve(at) // without a backend there is no store
+	b, _ := s.resolve(at) // without a backend there is no store
 	w, ok := b.(backend.PartWriter)
 	switch {
 	case !ok:
@@ -82,13 +82,13 @@ func (s Stores) UploadsOf(spec *request.Spec) backend.StreamWriter {
 }
 
 func (s Stores) router(spec *request.Spec) router {
-	return router{s.forTransfer(spec).Backends, *spec}
+	return router{s.forTransfer(spec), *spec}
 }
 
 // router passes each call of a transfer to the backend of its URL.
 type router struct {
-	backends *backend.Resolver
-	spec     request.Spec
+	stores Stores
+	spec   request.Spec
 }
 
 // resolve returns the backend for the source or a mirror.
@@ -97,7 +97,7 @@ func (r router) resolve(url string) (backend.Backend, error) {
 	if at.Account = (remote.Account{}); url == r.spec.Source {
 		at.Account = r.spec.SourceAccount
 	}
-	return r.backends.Resolve(at)
+	return r.stores.resolve(at)
 }
 
 func (r router) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
@@ -119,7 +119,7 @@ func (r router) Open(ctx context.Context, req backend.Request) (*backend.Respons
 func (r router) writer(url string) (backend.StreamWriter, *upload.Failure) {
 	at := locationOf(&r.spec, url)
 	at.Account = r.spec.DestinationAccount
-	b, err := r.backends.Resolve(at)
+	b, err := r.stores.resolve(at)
 	if err != nil {
 		return nil, &upload.Failure{Err: backend.AsError(err)}
 	}

@@ -3,10 +3,12 @@ package places
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"godwit/actors/record"
 	"godwit/storage/backend"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/tree"
 )
@@ -57,7 +59,18 @@ func (s Stores) forTransfer(spec *request.Spec) Stores {
 		s.Backends, _ = s.Callers.OfTransfer(workOf(spec))
 		s.Callers = nil
 	}
+	if s.Scoped != nil {
+		s.Backends, s.unscoped, s.Scoped = s.Scoped(namespace.Of(spec.ID)), s.Backends, nil
+	}
 	return s
+}
+
+// resolve returns the backend for a location.
+func (s Stores) resolve(at backend.Location) (backend.Backend, error) {
+	if s.unscoped != nil && s.Spool != "" && strings.HasPrefix(at.URL, s.Spool) && at.Account.IsZero() {
+		return s.unscoped.Resolve(at)
+	}
+	return s.Backends.Resolve(at)
 }
 
 // BackendsOf returns the backends for the work of a transfer, or of a sync with this template.

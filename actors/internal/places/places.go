@@ -18,6 +18,12 @@ type Stores struct {
 	Backends *backend.Resolver
 	// Callers replace Backends on a node that commands share; nil on a service.
 	Callers Callers
+	// Scoped returns the backends for the transfers of a namespace, in place of Backends; it may be
+	// nil. Spool is the URL of the folder that transfers reach through Backends nevertheless.
+	Scoped func(ns string) *backend.Resolver
+	Spool  string
+	// unscoped are the Backends that Scoped has replaced.
+	unscoped *backend.Resolver
 	// Guard may be nil.
 	Guard Guard
 	// Buffers is the memory for content in flight.

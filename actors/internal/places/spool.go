@@ -10,6 +10,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	"godwit/storage"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -31,7 +32,7 @@ type Spool struct {
 	Logger      *slog.Logger
 }
 
-// Keep stores content for an upload under a random name, and returns its URL and its length in
+// Keep stores content for an upload under a random name in the namespace of ctx, and returns its URL and its length in
 // bytes. A transfer that has it as a spooled source removes it when it has completed or was
 // canceled, or when it is deleted. Keep fails with field.unsupported if this node has no spool
 // folder, with net.reset if r fails, and with errors of the store.
@@ -43,7 +44,7 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 			Code: errcode.Field, Op: "spool", Message: "this node keeps no content that is to be sent; give the place of a source instead",
 		}
 	}
-	url = folder + strings.ToLower(ulid.Make().String())
+	url = folder + caller.Qualify(ctx, strings.ToLower(ulid.Make().String()))
 	info, err := s.write(ctx, store, url, record.NewNonce()+record.NewNonce(), r)
 	if err != nil {
 		return "", 0, spoolError(err)

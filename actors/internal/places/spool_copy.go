@@ -10,6 +10,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -19,7 +20,7 @@ func (s *Spool) URLFor(t *transfer.State) string {
 	if s.Folder == "" {
 		return ""
 	}
-	return locator.BelowURL(s.Folder, "copy-"+t.Nonce)
+	return locator.BelowURL(s.Folder, namespace.Qualify(namespace.Of(t.Spec.ID), "copy-"+t.Nonce))
 }
 
 // Copy is the spooled source of a copy between two servers. Name and token follow from the transfer,

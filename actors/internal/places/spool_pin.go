@@ -14,6 +14,7 @@ import (
 	"godwit/actors/record"
 	"godwit/storage"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -83,7 +84,7 @@ func (s *Spool) pinSources(ctx context.Context, spec *request.Spec) (err *errcod
 	o.Form.Parts = append([]request.FormPart(nil), o.Form.Parts...)
 	for i := range o.Form.Parts {
 		if p := &o.Form.Parts[i]; p.Source != "" {
-			if p.Pin, err = pin(ctx, s.Stores.For(ctx).At(p.Source), p.Source, "form.parts"); err != nil {
+			if p.Pin, err = pin(ctx, s.Stores.For(ctx).Of(spec, p.Source), p.Source, "form.parts"); err != nil {
 				return err
 			}
 		}
@@ -159,7 +160,7 @@ const unclaimedTimeout = 12 * time.Hour
 // checkAge refuses a new transfer of content that was spooled too long ago. The name of the
 // content has the time.
 func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
-	id, err := ulid.Parse(record.IDOfKey(spec.Source))
+	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source)))
 	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {
 		return nil
 	}
@@ -173,5 +174,5 @@ func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 func (s *Spool) Owns(spec *request.Spec) bool {
 	name, below := strings.CutPrefix(spec.Source, s.Folder)
 	return spec.Outgoing.Spooled && s.Folder != "" && below &&
-		name != "" && !strings.Contains(name, "/")
+		name != "" && !strings.Contains(name, "/") && namespace.Of(name) == namespace.Of(spec.ID)
 }

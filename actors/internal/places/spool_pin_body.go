@@ -17,7 +17,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	if spec.BodySource == "" {
 		return nil
 	}
-	store := s.Stores.For(ctx).At(spec.BodySource)
+	store := s.Stores.For(ctx).Of(spec, spec.BodySource)
 	if store == nil {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Op: "create transfer", Field: "bodySource",

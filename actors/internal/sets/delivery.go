@@ -12,9 +12,11 @@ import (
 
 	"godwit/actors/internal/tracing"
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	"godwit/internal/webhook"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 )
@@ -52,6 +54,7 @@ type deliveryOutcome struct {
 // repeats the attempt under the same id.
 func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *deliveryOutcome {
 	out := &deliveryOutcome{Number: number, Attempt: task.Attempt{Start: time.Now().UTC(), Node: d.Node}}
+	ctx = caller.WithNamespace(ctx, namespace.Of(t.ID))
 	switch t.Spec.Kind {
 	case task.Webhook:
 		d.sendWebhook(ctx, t, out)
@@ -114,7 +117,7 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 		out.Attempt.Err = errcode.Errorf(errcode.Internal, "this node sends no webhooks")
 		return
 	}
-	delivery := webhook.Delivery{URL: to.URL, Secret: to.Secret, ID: event.ID, Headers: how.Headers, Timeout: how.Timeout}
+	delivery := webhook.Delivery{URL: to.URL, Secret: to.Secret, ID: namespace.Plain(event.ID), Headers: how.Headers, Timeout: how.Timeout}
 	if how.Format == task.Binary {
 		delivery.Headers = append(event.Headers(), delivery.Headers...)
 		delivery.ContentType, delivery.Body = webhook.JSONContentType, event.Data
@@ -206,6 +209,7 @@ func (d *Deliverer) submitAll(ctx context.Context, t *task.State, out *deliveryO
 		if err != nil {
 			return err
 		}
+		spec = spec.In(namespace.Of(t.ID))
 		spec.Traceparent = m.Spec.Traceparent
 		if _, _, err := d.Cluster.Create(ctx, spec, true); err != nil {
 			return record.AsError(err)
@@ -238,5 +242,6 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = renderError(err)
 		return
 	}
-	d.send(ctx, to, task.Hook{Headers: t.Spec.Headers}, event, out)
+	// A channel is a webhook of the operator, which the node reaches with its own rights.
+	d.send(caller.WithNamespace(ctx, namespace.Default), to, task.Hook{Headers: t.Spec.Headers}, event, out)
 }

@@ -13,6 +13,7 @@ import (
 )
 
 // Actions are the functions that tasks need. Each may be nil if this node does not support it.
+// Deliver and Run act with the rights of the namespace of their context.
 type Actions struct {
 	// Deliver sends a webhook. *webhook.Client has it.
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)

@@ -19,14 +19,14 @@ type Requests struct {
 	cluster Router
 	sealer  record.Sealer
 	// checkTask refuses a new or changed task that the access rules forbid.
-	checkTask func(*task.Spec) *errcode.Error
+	checkTask func(ns string, spec *task.Spec) *errcode.Error
 	// timeout is how long a request waits for an entity that is moving.
 	timeout time.Duration
 }
 
 // NewRequests returns the requests for a cluster. CheckTask is applied to every new or changed task; timeout
 // is how long a request waits for an entity that is moving.
-func NewRequests(cluster Router, sealer record.Sealer, checkTask func(*task.Spec) *errcode.Error, timeout time.Duration) *Requests {
+func NewRequests(cluster Router, sealer record.Sealer, checkTask func(ns string, spec *task.Spec) *errcode.Error, timeout time.Duration) *Requests {
 	return &Requests{cluster: cluster, sealer: sealer, checkTask: checkTask, timeout: timeout}
 }
 
@@ -35,8 +35,8 @@ type Router interface {
 	Requester
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
-	// Entities returns the first groups or tasks of a kind after an id, in order; more: there are
-	// others after them.
+	// Entities returns the first groups or tasks of a kind in the namespace of ctx after an id, in
+	// order; more: there are others after them.
 	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
 }
 

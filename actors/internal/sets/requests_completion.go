@@ -12,6 +12,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // CreateCompletion creates a completion group, or returns the existing one if the specs are the
@@ -26,7 +27,7 @@ func (s *Requests) CreateCompletionAgain(ctx context.Context, spec completion.Sp
 }
 
 func (s *Requests) createCompletion(ctx context.Context, op string, state completion.State) (Completion, bool, error) {
-	if e := s.checkTask(state.Spec.Task); e != nil {
+	if e := s.checkTask(namespace.Of(state.Spec.ID), state.Spec.Task); e != nil {
 		return Completion{}, false, e
 	}
 	body := &recordpb.CompletionGroup{}

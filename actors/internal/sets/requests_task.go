@@ -11,6 +11,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/task"
 )
 
@@ -32,7 +33,7 @@ func (s *Requests) CancelTask(ctx context.Context, id string) (Task, error) {
 // UpdateTask changes the webhook that a task calls: see task.Update.
 func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (Task, error) {
 	if spec.URL != "" {
-		if e := s.checkTask(&spec); e != nil {
+		if e := s.checkTask(namespace.Of(id), &spec); e != nil {
 			return Task{}, e
 		}
 	}
@@ -79,9 +80,10 @@ func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 func (s *Requests) askTask(ctx context.Context, id, op string) (Task, error) {
 	var res clusterpb.TaskState
 	err := Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: id}, op, &clusterpb.Empty{}, &res)
-	if name, ok := strings.CutPrefix(id, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
+	ns, plain := namespace.Split(id)
+	if name, ok := strings.CutPrefix(plain, completion.TaskID("", "")); ok && errors.Is(err, &errcode.Error{Code: errcode.TaskNotFound}) {
 		var group clusterpb.CompletionState
-		if Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: name}, message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
+		if Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: namespace.Qualify(ns, name)}, message.OpGet, &clusterpb.Empty{}, &group) == nil && group.GetGroup().GetTask() != "" {
 			err = Ask(ctx, s.cluster, record.Address{Kind: record.KindTask, ID: group.GetGroup().GetTask()}, op, &clusterpb.Empty{}, &res)
 		}
 	}

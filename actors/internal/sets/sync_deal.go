@@ -355,7 +355,7 @@ func (d *dealer) newBatchID() (best string) {
 	byNode, _, nodes := d.load()
 	least := 0
 	for salt := range 8 * nodes {
-		id := hashID("batch", d.prefix, d.run.Number, d.run.Step, d.position, salt)
+		id := hashID(d.state.Spec.Name, "batch", d.prefix, d.run.Number, d.run.Step, d.position, salt)
 		if node, _ := d.cfg.Place(id); best == "" || node != "" && byNode[node] < least {
 			best, least = id, byNode[node]
 		}

@@ -22,6 +22,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/storage/pages"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/task"
 	"godwit/transfer/tree"
@@ -189,15 +190,16 @@ func (w *syncWorker) wrapUp(ctx context.Context) {
 	w.warn(ctx, "old pages not removed", w.usePages(ctx, func() error { return w.pages.Sweep(ctx, through, w.state.Index, w.run.Table) }))
 }
 
-// hashID returns an id that follows from its parts, so that the next owner creates no duplicate.
-func hashID(prefix string, parts ...any) string {
+// hashID returns an id in the namespace of a sync that follows from its parts, so that the next owner
+// creates no duplicate.
+func hashID(sync, prefix string, parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
-	return prefix + "_" + strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:15]))
+	return namespace.Qualify(namespace.Of(sync), prefix+"_"+strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:15])))
 }
 
 // syncTaskID returns the id of a task for the end of a run. A held run ends again after its approval.
 func syncTaskID(s *tree.State, run *tree.Run, purpose string) string {
-	return hashID("sync", s.Spec.Name, s.Created.UnixNano(), run.Number, run.Step, purpose)
+	return hashID(s.Spec.Name, "sync", s.Spec.Name, s.Created.UnixNano(), run.Number, run.Step, purpose)
 }
 
 // tasks returns the tasks that report the end of the run.
@@ -212,8 +214,9 @@ func (w *syncWorker) tasks() (tasks []task.State) {
 		done += run.Counts.Done[o].Files
 	}
 	failed := counts["failed"] + run.GapCount
+	ns, name := namespace.Split(spec.Name)
 	notice := request.Notice{
-		ID: spec.Name, Status: string(run.Status), Error: run.Reason,
+		ID: name, Status: string(run.Status), Error: namespace.PlainText(ns, run.Reason),
 		Total: int(done + run.Counts.Pending.Files), Completed: int(done - counts["failed"]), Failed: int(failed),
 	}
 	if run.Err != nil {
@@ -222,10 +225,10 @@ func (w *syncWorker) tasks() (tasks []task.State) {
 	if spec.Task != nil {
 		t := *spec.Task
 		data, _ := json.Marshal(map[string]any{ // of strings and numbers
-			"name": spec.Name, "run": run.Number, "status": run.Status, "reason": notice.Error, "counts": counts,
+			"name": name, "run": run.Number, "status": run.Status, "reason": notice.Error, "counts": counts,
 			"unlistedFolders": run.GapCount, "startTime": run.Started, "finishTime": run.Finished, "report": "/godwit.v1.SyncService/ListSyncEntries",
 		})
-		t.Text, t.Tag = string(data), spec.Name
+		t.Text, t.Tag = string(data), name
 		tasks = append(tasks, task.State{ID: syncTaskID(&w.state, run, "task"), Spec: t})
 	}
 	for i, n := range spec.Notifications {

@@ -23,6 +23,7 @@ import (
 	"godwit/transfer/current"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 	"godwit/transfer/warm"
@@ -117,7 +118,7 @@ func inParallel[T any](ctx context.Context, limit int, values []T, do func(i int
 func (w *warmWork) list(ctx context.Context) (_ []warm.ListEntry, warnings []string, _ *errcode.Error) {
 	text := w.spec.List
 	if source := w.spec.Download; source.Source != "" {
-		source.Destination = ""
+		source.ID, source.Destination = w.spec.Name, ""
 		err := w.try(ctx, func() (err error) {
 			text, _, err = w.Warm.ReadSource(ctx, source, warm.MaxList+1)
 			return err
@@ -342,7 +343,7 @@ func (w *warmWork) watch(ctx context.Context, open map[string]bool, ended func(s
 func (w *warmWork) cancel(ctx context.Context, transfers []string, reason string) ([]*transfer.State, error) {
 	states, errs := make([]*transfer.State, len(transfers)), make([]error, len(transfers))
 	inParallel(ctx, warmParallel, transfers, func(i int, id string) {
-		snap, err := w.Warm.Command(ctx, id, transfer.Cancel{By: "warm set " + w.spec.Name, Reason: reason}, "")
+		snap, err := w.Warm.Command(ctx, id, transfer.Cancel{By: "warm set " + namespace.Plain(w.spec.Name), Reason: reason}, "")
 		if err == nil && snap.State.Phase.Terminal() {
 			states[i] = &snap.State
 		} else if err == nil || hasCode(err, errcode.State) { // it has ended, or is being published
@@ -375,7 +376,7 @@ func (w *warmWork) remove(ctx context.Context, destinations []string) (removed [
 	errs := make([]error, len(destinations))
 	inParallel(ctx, warmParallel, destinations, func(i int, destination string) {
 		spec := w.spec.Download
-		spec.Destination = destination
+		spec.ID, spec.Destination = w.spec.Name, destination
 		errs[i] = w.Warm.RemoveResult(ctx, &spec)
 	})
 	for i, err := range errs {

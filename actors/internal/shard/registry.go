@@ -70,8 +70,9 @@ type (
 	loaded struct{}
 	// allStopped answers message.StopAll.
 	allStopped struct{}
-	// Status is answered with a clusterpb.StatusResult.
-	Status struct{}
+	// Status is answered with a clusterpb.StatusResult. It counts the transfers of one namespace, or of
+	// all if Namespace is "".
+	Status struct{ Namespace string }
 	// FindSummaries is answered with the *index.Summaries of this incarnation.
 	FindSummaries struct{}
 )
@@ -277,7 +278,7 @@ func (r *registry) answerStopped(ctx actor.Context) {
 const reportedRunning = 256
 
 func (r *registry) onReportRunning(ctx actor.Context) {
-	counts, _ := r.index.Counts()
+	counts, _ := r.index.Counts("")
 	ctx.Respond(&ownership.Running{IDs: r.index.SomeRunning(reportedRunning), Busy: counts[transfer.PhaseRunning.Status()] > 0})
 }
 

@@ -55,9 +55,9 @@ func (r *registry) onList(ctx actor.Context, msg *List) {
 	ctx.Respond(out)
 }
 
-func (r *registry) onStatus(ctx actor.Context) {
+func (r *registry) onStatus(ctx actor.Context, msg *Status) {
 	out := &clusterpb.StatusResult{}
-	out.Transfers, out.Attention = r.index.Counts()
+	out.Transfers, out.Attention = r.index.Counts(msg.Namespace)
 	for _, run := range r.shards {
 		if run.state >= shardReady {
 			out.Shards++

@@ -10,16 +10,18 @@ import (
 	"godwit/actors/internal/ownership"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
+	"godwit/transfer/namespace"
 )
 
 // Groups and tasks in the registry, and members of groups.
 
 type (
-	// ListEntities requests the groups or tasks of a kind after an id, up to Limit and one more.
+	// ListEntities requests the groups or tasks of a namespace and a kind after an id, up to Limit and one more.
 	ListEntities struct {
-		Kind  record.Kind
-		After string
-		Limit int
+		Namespace string
+		Kind      record.Kind
+		After     string
+		Limit     int
 	}
 	// ListedEntities answers ListEntities for some shards.
 	ListedEntities struct {
@@ -58,7 +60,7 @@ func (r *registry) receiveSets(ctx actor.Context) {
 	case *MayMove:
 		r.onMayMove(ctx, msg)
 	case *Status:
-		r.onStatus(ctx)
+		r.onStatus(ctx, msg)
 	case *ordersReceived:
 		r.onOrders(ctx, msg)
 	case *verified:
@@ -89,7 +91,7 @@ func (r *registry) onEntityList(ctx actor.Context, msg *ListEntities) {
 		}
 		out.Shards.Add(n)
 		for at := range run.entities {
-			if at.Kind == msg.Kind && at.ID > msg.After {
+			if at.Kind == msg.Kind && at.ID > msg.After && namespace.Of(at.ID) == msg.Namespace {
 				out.IDs = append(out.IDs, at.ID)
 			}
 		}
@@ -104,7 +106,7 @@ func (r *registry) onMembers(ctx actor.Context, msg *Members) {
 	if msg.Of.Kind == record.KindGroup {
 		q = &index.Query{Group: msg.Of.ID}
 	}
-	q.Order, q.After = index.ByID, index.Cursor{ID: msg.After}
+	q.Namespace, q.Order, q.After = namespace.Of(msg.Of.ID), index.ByID, index.Cursor{ID: msg.After}
 	out := &FoundMembers{Shards: r.loadedShards()}
 	r.index.Each(q, func(e *index.Entry) bool {
 		if e.Matches(q) && r.isLoaded(record.ShardOf(e.ID)) {

@@ -6,6 +6,7 @@ import (
 	"godwit/actors/internal/message"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 type (
@@ -38,9 +39,14 @@ func (s *shard) onWriterAsked(ctx actor.Context, msg *askWriter) {
 	ctx.RequestWithCustomSender(s.cfg.Registry, &writerGone{*msg}, ctx.Sender())
 }
 
+// destBusy names the writer only within its namespace.
 func destBusy(op, id, writer string) *errcode.Error {
+	who := "another transfer"
+	if namespace.Of(writer) == namespace.Of(id) {
+		who = "transfer " + writer
+	}
 	return &errcode.Error{
 		Code: errcode.DestBusy, Op: op, Subject: id, Field: "destination.url",
-		Message: "transfer " + writer + " is writing to this destination",
+		Message: who + " is writing to this destination",
 	}
 }

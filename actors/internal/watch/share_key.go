@@ -8,6 +8,7 @@ import (
 
 	"godwit/transfer"
 	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
 
@@ -37,6 +38,9 @@ func keyOf(s *transfer.State) []byte {
 	fields := []any{spec.Source, headers, network, s.Changes}
 	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs
 		fields = append(fields, spec.Settings.Local)
+	}
+	if ns := namespace.Of(spec.ID); ns != namespace.Default { // namespaces differ in their networks and files
+		fields = append(fields, ns)
 	}
 	text, err := json.Marshal(fields)
 	if err != nil {

@@ -10,9 +10,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"godwit/actors/record"
+	"godwit/internal/caller"
 	"godwit/internal/retry"
 	"godwit/panics"
 	"godwit/transfer"
+	"godwit/transfer/namespace"
 )
 
 // In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
@@ -97,7 +99,7 @@ func (h *Hub) Watch(ids []string) *Watch {
 func (w *Watch) SkipQueued() { w.skipQueued = true }
 
 // Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
-// were delivered.
+// were delivered. A watch of all transfers delivers those in the namespace of ctx.
 func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
 	for {
 		snap, again, err := w.wait(ctx)
@@ -106,6 +108,7 @@ func (w *Watch) Next(ctx context.Context) (*record.Snapshot, error) {
 			return nil, err
 		case again:
 			w.readAgain()
+		case w.all && namespace.Of(snap.State.Spec.ID) != caller.Namespace(ctx):
 		case w.accept(snap):
 			return snap, nil
 		}

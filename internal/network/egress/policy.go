@@ -67,6 +67,9 @@ func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 	return p
 }
 
+// Allowing returns the policy of the same service with other allowed networks.
+func (p Policy) Allowing(allow []netip.Prefix) Policy { return ServerPolicy(allow, p.self) }
+
 // deniedPort tells whether a port is that of a service that takes commands as
 // lines of text, which a request can forge, or that holds a cluster's secrets.
 func deniedPort(port uint16) bool {

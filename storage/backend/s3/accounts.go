@@ -23,6 +23,8 @@ type Config struct {
 	// Otherwise they are never used at such an endpoint, and Dial makes the connections to it.
 	Personal bool
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
+	// NoIdentity means that the credentials of Store are never used.
+	NoIdentity bool
 }
 
 // Driver returns a driver that uses the server and the credentials of a location's account, and else
@@ -32,7 +34,7 @@ func Driver(cfg Config) backend.Driver {
 	configured := New(cfg.Store)
 	return func(at backend.Location) (backend.Backend, error) {
 		switch {
-		case !at.Account.IsZero():
+		case !at.Account.IsZero(), cfg.NoIdentity:
 			return d.account(at)
 		case at.Site != "":
 			return New(d.site(at.Site)), nil
@@ -101,6 +103,9 @@ func (d *driver) open(key accountKey, r *remote.Remote) (*s3.Objects, error) {
 			return nil, remote.NoProfiles("")
 		}
 		a.Dial, a.Unsigned = d.cfg.Dial, a.Unsigned || a.Endpoint != "" && !key.hasKeys
+	}
+	if d.cfg.NoIdentity && !a.Unsigned && !key.hasKeys {
+		return nil, remote.NoIdentity("")
 	}
 	return d.site(key.site).As(a)
 }

@@ -1245,7 +1245,9 @@ type ListCall struct {
 	// Only id, status and what orders them is wanted of transfers.
 	Brief bool `protobuf:"varint,17,opt,name=brief,proto3" json:"brief,omitempty"`
 	// Destinations in their canonical form, of which any will do.
-	Destinations  []string `protobuf:"bytes,18,rep,name=destinations,proto3" json:"destinations,omitempty"`
+	Destinations []string `protobuf:"bytes,18,rep,name=destinations,proto3" json:"destinations,omitempty"`
+	// Empty for the default namespace.
+	Namespace     string `protobuf:"bytes,19,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1397,6 +1399,13 @@ func (x *ListCall) GetDestinations() []string {
 		return x.Destinations
 	}
 	return nil
+}
+
+func (x *ListCall) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
 }
 
 type ListResult struct {
@@ -1644,7 +1653,9 @@ func (*OwnersResult) Descriptor() ([]byte, []int) {
 
 // StatusCall asks what a node runs.
 type StatusCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Only the transfers of this namespace are counted; all if it is empty.
+	Namespace     string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1677,6 +1688,13 @@ func (x *StatusCall) ProtoReflect() protoreflect.Message {
 // Deprecated: Use StatusCall.ProtoReflect.Descriptor instead.
 func (*StatusCall) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *StatusCall) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
 }
 
 type StatusResult struct {
@@ -2246,10 +2264,12 @@ func (x *EntityResult) GetHolder() string {
 
 // EntityListCall asks a node which entities of a kind it has.
 type EntityListCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	After         string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
-	Limit         int32                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	After string                 `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	Limit int32                  `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Empty for the default namespace.
+	Namespace     string `protobuf:"bytes,4,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2303,6 +2323,13 @@ func (x *EntityListCall) GetLimit() int32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *EntityListCall) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
 }
 
 type EntityListResult struct {
@@ -3564,7 +3591,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\bresolver\x18\v \x01(\tR\bresolver\"7\n" +
 	"\x05Range\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length\"\xf7\x04\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\"\x95\x05\n" +
 	"\bListCall\x12\x1a\n" +
 	"\bstatuses\x18\x01 \x03(\tR\bstatuses\x12?\n" +
 	"\x06labels\x18\x02 \x03(\v2'.godwit.cluster.v1.ListCall.LabelsEntryR\x06labels\x12\x1c\n" +
@@ -3585,7 +3612,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x0fneeds_attention\x18\x0e \x01(\bR\x0eneedsAttention\x12%\n" +
 	"\x0eattention_code\x18\x0f \x01(\tR\rattentionCode\x12\x14\n" +
 	"\x05brief\x18\x11 \x01(\bR\x05brief\x12\"\n" +
-	"\fdestinations\x18\x12 \x03(\tR\fdestinations\x1a9\n" +
+	"\fdestinations\x18\x12 \x03(\tR\fdestinations\x12\x1c\n" +
+	"\tnamespace\x18\x13 \x01(\tR\tnamespace\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x04\x10\x05\"\xa2\x01\n" +
@@ -3603,9 +3631,10 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x05fresh\x18\x02 \x01(\bR\x05fresh\"\f\n" +
 	"\n" +
 	"OwnersCall\"\x0e\n" +
-	"\fOwnersResult\"\f\n" +
+	"\fOwnersResult\"*\n" +
 	"\n" +
-	"StatusCall\"\x9a\x03\n" +
+	"StatusCall\x12\x1c\n" +
+	"\tnamespace\x18\x01 \x01(\tR\tnamespace\"\x9a\x03\n" +
 	"\fStatusResult\x12\x16\n" +
 	"\x06shards\x18\x01 \x01(\x05R\x06shards\x12L\n" +
 	"\ttransfers\x18\x04 \x03(\v2..godwit.cluster.v1.StatusResult.TransfersEntryR\ttransfers\x12L\n" +
@@ -3660,11 +3689,12 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12-\n" +
 	"\x05error\x18\x02 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x1c\n" +
 	"\telsewhere\x18\x03 \x01(\bR\telsewhere\x12\x16\n" +
-	"\x06holder\x18\x04 \x01(\tR\x06holder\"P\n" +
+	"\x06holder\x18\x04 \x01(\tR\x06holder\"n\n" +
 	"\x0eEntityListCall\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\x05R\x05limit\"P\n" +
+	"\x05limit\x18\x03 \x01(\x05R\x05limit\x12\x1c\n" +
+	"\tnamespace\x18\x04 \x01(\tR\tnamespace\"P\n" +
 	"\x10EntityListResult\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x16\n" +

@@ -1,0 +1,76 @@
+package access
+
+import (
+	"slices"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/namespace"
+	"godwit/transfer/remote"
+	"godwit/transfer/request"
+)
+
+// Restrict returns the rules for a namespace other than the default one, from the rules of the node.
+// Roots outside those of this node are left out.
+func (r Rules) Restrict(s namespace.Settings) Rules {
+	r.Roots = slices.DeleteFunc(slices.Clone(s.Roots), func(root string) bool { return !isBelow(r.Roots, root+"/") })
+	r.Policy, r.restricted, r.commands = r.Policy.Allowing(s.EgressAllow), s.Name, s.Commands
+	return r
+}
+
+// Namespace returns the namespace to which the rules apply.
+func (r Rules) Namespace() string {
+	if r.restricted == "" {
+		return namespace.Default
+	}
+	return r.restricted
+}
+
+// Recheck is Check for a transfer that was accepted earlier. It does not use the file system.
+func (r Rules) Recheck(spec *request.Spec) *errcode.Error {
+	r.namesOnly = true
+	return r.Check(spec)
+}
+
+// CheckCommand refuses a command that the namespace may not run.
+func (r Rules) CheckCommand(name string) *errcode.Error {
+	if r.restricted == "" || slices.Contains(r.commands, name) {
+		return nil
+	}
+	return &errcode.Error{
+		Code: errcode.Command, Op: "run", Subject: name, Field: "exec", Message: "the namespace " + r.restricted + " may not run the command " + name,
+	}
+}
+
+// isForeign reports whether a path leads into a root of another namespace.
+func (r Rules) isForeign(path string) bool {
+	return len(r.Foreign) > 0 && (isBelow(r.Foreign, path+"/") || !r.namesOnly && isBelow(r.Foreign, existingPart(path)+"/"))
+}
+
+// checkIdentity refuses the places of a transfer that need the S3 credentials of the node.
+func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
+	switch {
+	case r.restricted == "":
+		return nil
+	case !spec.Outgoing.Spooled && usesNodeIdentity(spec.Source, spec.SourceAccount):
+		return remote.NoIdentity("source.url")
+	case usesNodeIdentity(spec.Destination, spec.DestinationAccount):
+		return remote.NoIdentity("destination.url")
+	case usesNodeIdentity(spec.BodySource, remote.Account{}):
+		return remote.NoIdentity("bodySource")
+	case spec.ContinueFrom != spec.Destination && usesNodeIdentity(spec.ContinueFrom, remote.Account{}):
+		return remote.NoIdentity("continueFrom")
+	}
+	for _, part := range spec.Outgoing.Form.Parts {
+		if usesNodeIdentity(part.Source, remote.Account{}) {
+			return remote.NoIdentity("upload.form")
+		}
+	}
+	return nil
+}
+
+// usesNodeIdentity reports whether a service signs the requests for a URL with its own credentials. For
+// a remote, that is checked when the remote is changed and when it is used.
+func usesNodeIdentity(url string, a remote.Account) bool {
+	return locator.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
+}

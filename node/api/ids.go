@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"godwit/internal/caller"
+	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// Requests and responses have plain ids. The engine has qualified ids, which carry the namespace of the
+// request; package translate makes them plain again.
+
+// transferID checks the id of a transfer in a request, and returns its qualified form.
+func transferID(ctx context.Context, id string) (string, *errcode.Error) {
+	return caller.Qualify(ctx, id), request.CheckID(id)
+}
+
+// transferIDs is transferID for several ids, each of which it returns once.
+func transferIDs(ctx context.Context, ids []string) ([]string, *errcode.Error) {
+	qualified := make([]string, len(ids))
+	for i, id := range ids {
+		var e *errcode.Error
+		if qualified[i], e = transferID(ctx, id); e != nil {
+			return nil, e
+		}
+	}
+	slices.Sort(qualified)
+	return slices.Compact(qualified), nil
+}
+
+// plainTexts returns sentences of the engine with plain ids.
+func plainTexts(ctx context.Context, texts []string) (plain []string) {
+	for _, text := range texts {
+		plain = append(plain, namespace.PlainText(caller.Namespace(ctx), text))
+	}
+	return plain
+}

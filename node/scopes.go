@@ -1,0 +1,171 @@
+package node
+
+import (
+	"context"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"godwit/actors"
+	"godwit/internal/caller"
+	"godwit/internal/network"
+	"godwit/internal/webhook"
+	"godwit/node/access"
+	"godwit/storage/backend"
+	"godwit/storage/backend/hf"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// scope is what the work of one namespace may use. It never changes; new settings make a new scope.
+type scope struct {
+	grant    grant
+	rules    access.Rules
+	backends *backend.Resolver
+	webhooks *webhook.Client
+}
+
+// grant is the part of the settings from which a scope is made.
+type grant struct {
+	// foreign are the roots of other namespaces. Only the default namespace needs them.
+	roots, foreign, commands []string
+	networks                 []netip.Prefix
+}
+
+func (g grant) equal(o grant) bool {
+	return slices.Equal(g.roots, o.roots) && slices.Equal(g.foreign, o.foreign) && slices.Equal(g.commands, o.commands) && slices.Equal(g.networks, o.networks)
+}
+
+// scopes has the current scope of each namespace. It implements [actors.Scopes].
+type scopes struct {
+	node *Node
+	// whole has all rights of the node. It is the scope of the default namespace while no other one has
+	// roots.
+	whole *scope
+
+	mu     sync.Mutex
+	byName map[string]*scope
+}
+
+// of returns the scope of a namespace. An unknown namespace has no roots, networks or commands.
+func (s *scopes) of(ns string) *scope {
+	var g grant
+	if ns == namespace.Default {
+		for _, other := range s.node.namespaces.All() {
+			g.foreign = append(g.foreign, other.Roots...)
+		}
+		if len(g.foreign) == 0 {
+			return s.whole
+		}
+	} else if settings, found := s.node.namespaces.Lookup(ns); found {
+		g = grant{roots: settings.Roots, commands: settings.Commands, networks: settings.EgressAllow}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old := s.byName[ns]
+	if old != nil && old.grant.equal(g) {
+		return old
+	}
+	if old != nil {
+		old.backends.Close()
+	}
+	s.byName[ns] = s.open(ns, g)
+	return s.byName[ns]
+}
+
+// open makes a scope. The credentials of the node stay with the default namespace.
+func (s *scopes) open(ns string, g grant) *scope {
+	n := s.node
+	config, hub := n.networkConfig(), serviceHub()
+	made := &scope{grant: g, rules: s.whole.rules}
+	if ns == namespace.Default {
+		made.rules.Foreign = g.foreign
+	} else {
+		made.rules = made.rules.Restrict(namespace.Settings{Name: ns, Roots: g.roots, EgressAllow: g.networks, Commands: g.commands})
+		config.Policy, config.Network.Proxy, hub.Token = made.rules.Policy, withoutLogin(config.Network.Proxy), ""
+	}
+	routes, err := network.New(config)
+	if err == nil {
+		made.webhooks, err = webhook.New(config)
+	}
+	if err != nil {
+		panic(err) // the node has started with the same proxy
+	}
+	files := n.fileStore
+	if files != nil {
+		files = files.Within(made.rules.Roots, g.foreign)
+	}
+	made.backends = n.newResolver(made.rules, routes, n.serviceSSH(), hub, n.objects, files)
+	return made
+}
+
+// withoutLogin returns the URL of a proxy without its user and password.
+func withoutLogin(proxy string) string {
+	if !strings.Contains(proxy, "@") {
+		return proxy
+	}
+	if !strings.Contains(proxy, "://") {
+		proxy = "http://" + proxy
+	}
+	u, err := url.Parse(proxy)
+	if err != nil {
+		return ""
+	}
+	u.User = nil
+	return u.String()
+}
+
+// serviceHub returns the settings of a service for the Hugging Face Hub.
+func serviceHub() hf.Config {
+	hub := hf.FromEnvironment()
+	hub.Shared = true
+	return hub
+}
+
+// in returns the scope of the namespace of a context.
+func (s *scopes) in(ctx context.Context) *scope { return s.of(caller.Namespace(ctx)) }
+
+// Access implements [actors.Scopes].
+func (s *scopes) Access(ns string) actors.Access { return &s.of(ns).rules }
+
+// Backends implements [actors.Scopes].
+func (s *scopes) Backends(ns string) *backend.Resolver { return s.of(ns).backends }
+
+// Deliver sends a webhook within the networks of the namespace of ctx.
+func (s *scopes) Deliver(ctx context.Context, d webhook.Delivery) (webhook.Answer, error) {
+	return s.in(ctx).webhooks.Deliver(ctx, d)
+}
+
+// Resolve asks a resolver within the networks of the namespace of ctx.
+func (s *scopes) Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error) {
+	return s.in(ctx).webhooks.Resolve(ctx, question)
+}
+
+// whyWait returns why the namespace of a transfer does not let it run at present, or "". The transfer
+// waits instead of failing, because the settings may be changed back, or may not have reached this node.
+func (s *scopes) whyWait(spec *request.Spec) string {
+	ns := namespace.Of(spec.ID)
+	if _, found := s.node.namespaces.Lookup(ns); !found {
+		return "the node does not know the namespace " + ns
+	}
+	current := s.of(ns)
+	if current == s.whole {
+		return ""
+	}
+	if e := current.rules.Recheck(spec); e != nil {
+		return "the namespace " + ns + " no longer allows the transfer: " + e.Message
+	}
+	return ""
+}
+
+// close closes the idle connections of all scopes.
+func (s *scopes) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.whole.backends.Close()
+	for _, one := range s.byName {
+		one.backends.Close()
+	}
+}
