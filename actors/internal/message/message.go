@@ -79,7 +79,11 @@ func (r *Get) TransferID() string { return r.ID }
 
 // StopAll stops shards gracefully; each transfer is recorded. Grace is how long parts in flight
 // may take to finish.
-type StopAll struct{ Grace time.Duration }
+type StopAll struct {
+	Grace time.Duration
+	// NodeStays: only the shard leaves, so its transfers need not stop before it can.
+	NodeStays bool
+}
 
 // LinksChanged reports that transfers may run which waited for a link, or for the node.
 type LinksChanged struct{}

@@ -73,7 +73,7 @@ func (r *registry) releaseShard(ctx actor.Context, n int) {
 		return
 	}
 	run.state = shardLeaving
-	ctx.Send(run.pid, &message.StopAll{Grace: r.grace()})
+	ctx.Send(run.pid, r.stopRequest())
 }
 
 // onShardEmpty stops the actor of a shard after it has handled all its messages: otherwise some
@@ -89,13 +89,13 @@ func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
 // permit to load. Others may still be stopping.
 func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run.pid.Equal(pid) }
 
-// grace returns how long transfers may finish their parts. There is more time if the node
-// continues to run.
-func (r *registry) grace() time.Duration {
+// stopRequest returns the request that releases a shard. Transfers have more time to finish their parts
+// if the node continues to run.
+func (r *registry) stopRequest() *message.StopAll {
 	if self := r.topology.Member(r.self.Node); r.stopping || self == nil || self.Draining || self.State == placement.Draining {
-		return r.cfg.HandoverGrace
+		return &message.StopAll{Grace: r.cfg.HandoverGrace}
 	}
-	return r.cfg.RebalanceGrace
+	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true}
 }
 
 // load starts to load shards. Those with interrupted transfers do not wait for others.

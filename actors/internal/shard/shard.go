@@ -43,6 +43,8 @@ type shard struct {
 	spawned int
 	// leaving: the shard is being released or stopped, and starts nothing new.
 	leaving bool
+	// postponedStop is the request to leave while the transfers have not been told yet; see stopTransfers.
+	postponedStop *message.StopAll
 	// cachedRecords counts the transfers with created.
 	cachedRecords int
 	// reports is the number of the last report to a transfer group, for their order.

@@ -12,8 +12,19 @@ import (
 
 // onStopAll stops the shard gracefully.
 func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
-	s.leaving = true
+	s.leaving, s.postponedStop = true, msg
 	s.stopEntities(ctx)
+	s.maybeLeave(ctx)
+}
+
+// stopTransfers passes the request to leave on to the transfers. The shard cannot leave while a new
+// record is being written, which may wait behind a long list: until then its transfers keep running.
+func (s *shard) stopTransfers(ctx actor.Context) {
+	msg := s.postponedStop
+	if msg == nil || msg.NodeStays && s.creates() {
+		return
+	}
+	s.postponedStop = nil
 	for _, id := range slices.Sorted(maps.Keys(s.transfers)) {
 		switch t := s.transfers[id]; {
 		case t.pid == nil || t.stopping:
@@ -24,7 +35,16 @@ func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 			ctx.Send(t.pid, msg)
 		}
 	}
-	s.maybeLeave(ctx)
+}
+
+// creates reports whether the record of a new transfer is being written.
+func (s *shard) creates() bool {
+	for _, t := range s.transfers {
+		if t.writing {
+			return true
+		}
+	}
+	return false
 }
 
 // onReleased stops the actor of a released transfer.
@@ -38,6 +58,7 @@ func (s *shard) maybeLeave(ctx actor.Context) {
 	if !s.leaving {
 		return
 	}
+	s.stopTransfers(ctx)
 	for _, t := range s.transfers {
 		if t.pid != nil || t.writing {
 			return
