@@ -24,7 +24,7 @@ func (s *System) batches() *sets.Batches {
 					return why
 				}
 			}
-			if d := cfg.Links.Decide(places.Host(t.RemoteURL()), t.Direction, t.Cost); d.Pause != "" {
+			if d := cfg.Links.Decide(places.Host(t.RemoteURL()), t); d.Pause != "" {
 				return d.Message
 			}
 			return ""

@@ -276,15 +276,16 @@ func (m *meter) count(key string) int {
 func (m *meter) HostFailed(host string, wait time.Duration) {
 	m.add("throttled "+host, int(wait.Seconds()))
 }
-func (m *meter) Received(_ string, n int64)                    { m.add("received", int(n)) }
-func (m *meter) Sent(_ string, n int64)                        { m.add("sent", int(n)) }
+func (m *meter) Received(_, _ string, n int64)                 { m.add("received", int(n)) }
+func (m *meter) Sent(_, _ string, n int64)                     { m.add("sent", int(n)) }
 func (m *meter) GroupTrigger(result string)                    { m.add("trigger "+result, 1) }
 func (m *meter) TaskDelivery(result string)                    { m.add("delivery "+result, 1) }
 func (m *meter) Refetched(_ string, n int64)                   { m.add("refetched", int(n)) }
 func (m *meter) Takeover(string, time.Duration)                { m.add("takeover", 1) }
+func (m *meter) QuotaExceeded(ns string)                       { m.add("quota "+ns, 1) }
 func (m *meter) Fenced()                                       { m.add("fenced", 1) }
 func (m *meter) StateWrite(op, result string, _ time.Duration) { m.add("write "+op+" "+result, 1) }
-func (m *meter) Waited(p request.Priority, d time.Duration) {
+func (m *meter) Waited(_ string, p request.Priority, d time.Duration) {
 	m.add("waited "+string(p), int(d.Seconds()))
 }
 func (m *meter) Ended(e job.End) { m.add("ended "+string(e.Phase), 1) }

@@ -235,6 +235,8 @@ type Meter interface {
 	sets.Meter
 	record.Meter
 	index.Meter
+	// QuotaExceeded counts a transfer that was refused because too many of its namespace wait.
+	QuotaExceeded(namespace string)
 }
 
 // maxSyncing returns how many small files may wait for the disk without a slot. None may if the

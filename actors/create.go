@@ -18,6 +18,7 @@ type creator struct {
 	setRequests *setRequests
 	spool       *places.Spool
 	comparer    *comparer
+	quota       *queueQuota
 	list        func(context.Context, Query) (Page, error)
 }
 
@@ -25,14 +26,23 @@ type creator struct {
 // come from request.Normalize. An id that exists with the same spec answers
 // with that transfer; created tells which it was.
 func (cr *creator) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
-	return cr.create(ctx, spec, start, false)
+	return cr.createWithinQuota(ctx, spec, start, false)
 }
 
 // Replace is Create where a download that exists, and does not run, takes over
 // what is asked for.
 func (cr *creator) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
-	snap, _, err := cr.create(ctx, spec, start, true)
+	snap, _, err := cr.createWithinQuota(ctx, spec, start, true)
 	return snap, err
+}
+
+func (cr *creator) createWithinQuota(ctx context.Context, spec request.Spec, start, replace bool) (*record.Snapshot, bool, error) {
+	done, err := cr.quota.reserve(ctx, spec.ID)
+	if err != nil {
+		return nil, false, err
+	}
+	defer done()
+	return cr.create(ctx, spec, start, replace)
 }
 
 func (cr *creator) create(ctx context.Context, spec request.Spec, start, replace bool) (snap *record.Snapshot, created bool, err error) {

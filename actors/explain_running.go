@@ -6,6 +6,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"godwit/actors/internal/admission"
 	"godwit/actors/internal/fetch"
 	"godwit/transfer"
 	"godwit/transfer/request"
@@ -66,6 +67,8 @@ func (r explainRunning) limit(s *transfer.State) string {
 		return "its own rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
 	case r.Limit == fetch.Link && r.Link == "":
 		return "the rate limit of its node, which all transfers there share"
+	case r.Limit == fetch.Link && admission.IsTotalRate(r.Link):
+		return "the total rate of its command (--total-rate " + s.Spec.TotalRate + ")"
 	case r.Limit == fetch.Link:
 		return "the link " + r.Link + ", which other transfers may use too (godwit link ls)"
 	case r.Limit == fetch.Connections && s.MaxConnections() > 0 && r.Connections >= s.MaxConnections():

@@ -171,3 +171,42 @@ func TestMaxRunningHoldsInACluster(t *testing.T) {
 		}
 	})
 }
+
+func TestTotalRateHoldsInACluster(t *testing.T) {
+	inShared(t, 3, 32, time.Millisecond, func(c *sharedCluster) {
+		began := time.Now()
+		var ids []string
+		for _, key := range []string{"one", "other"} {
+			for _, node := range []string{"n1", "n1", "n2", "n3"} {
+				spec := c.next("a", node)
+				spec.TotalRate, spec.TotalRateKey = "64K", key
+				ids = append(ids, c.create(c.any(0), spec, true).State.Spec.ID)
+			}
+		}
+		settle(3 * time.Second)
+		if _, reasons, err := c.any(0).Explain(c.Context(), ids[0]); err != nil || !strings.Contains(fmt.Sprint(reasons), "(--total-rate 64K)") {
+			c.Errorf("the reasons are %q, %v", reasons, err)
+		}
+		for _, id := range ids {
+			c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
+		}
+		// Each key has 1 MiB.
+		if took := time.Since(began); took < 15*time.Second || took > 18*time.Second {
+			c.Errorf("the downloads took %v, want 16s", took)
+		}
+	})
+}
+
+func TestScheduleOfTotalRatePausesTransfers(t *testing.T) {
+	inBubble(t, 2, func(b *bubble) {
+		b.config = rareRenewals
+		sys, now := b.node(), time.Now().Local()
+		schedule := now.Format("15:04") + ",0 " + now.Add(time.Hour).Format("15:04") + ",off"
+		b.create(sys, b.spec("a", func(s *request.Spec) { s.TotalRate = schedule }), true)
+		settle(59 * time.Minute)
+		if why := b.want(sys, "a", transfer.PhasePaused).State.WaitReason; !strings.Contains(why, "--total-rate is 0 until") {
+			b.Errorf("it waits because %q", why)
+		}
+		b.completed(sys, "a")
+	})
+}

@@ -93,8 +93,8 @@ func (s *System) shardConfig(self ownership.Owner, registry *actor.PID) *shard.C
 		Sets: &sets.Config{
 			Self: self, Alone: alone, Cluster: s, Records: s.records, Retention: cfg.retention(), Batches: s.batches(),
 			Meter: cfg.Meter, Logger: cfg.Logger, Random: cfg.Random, Reached: cfg.Reached,
-			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: s, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
-			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry, Warm: warmEngine{s},
+			Delivery:   &sets.Deliverer{Node: self.Node, Cluster: ownWork{s}, Records: s.records, Actions: cfg.TaskActions, Logger: cfg.Logger},
+			OtherOwner: claims.OtherOwner, NewScope: newScope, Lists: registry, Warm: warmEngine{ownWork{s}},
 			OnDemand: cfg.OnDemand, Stores: cfg.stores(), Pages: cfg.Pages, SyncMeter: cfg.SyncMeter, Place: s.place,
 		},
 		Claims: claims, Registry: registry, Pool: s.pool, ReadTimeout: cfg.CallTimeout,

@@ -96,13 +96,13 @@ type throughputMeter struct {
 }
 
 // Received implements [Meter].
-func (m *throughputMeter) Received(host string, n int64) {
+func (m *throughputMeter) Received(ns, host string, n int64) {
 	m.received.add(n)
-	m.Meter.Received(host, n)
+	m.Meter.Received(ns, host, n)
 }
 
 // Sent implements [Meter].
-func (m *throughputMeter) Sent(host string, n int64) {
+func (m *throughputMeter) Sent(ns, host string, n int64) {
 	m.sent.add(n)
-	m.Meter.Sent(host, n)
+	m.Meter.Sent(ns, host, n)
 }

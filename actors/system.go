@@ -121,6 +121,7 @@ func newSystem(cfg Config) *System {
 	spool := &places.Spool{Stores: cfg.stores(), Folder: cfg.SpoolURL, Find: s.Get, DropTimeout: cfg.CallTimeout, Logger: cfg.Logger}
 	s.cfg, s.comparer, s.balancer = cfg, &comparer{cfg.stores()}, &balancer{rt, guard}
 	s.creator = &creator{router: rt, setRequests: s.setRequests, spool: spool, comparer: s.comparer, list: s.List}
+	s.quota = &queueQuota{router: rt, summary: s.Summary}
 	s.records = &record.Store{Records: cfg.Records, Sealer: cfg.Sealer, Meter: cfg.Meter, Random: cfg.Random, Logger: cfg.Logger}
 	s.lists = newLister(s.listsConfig())
 	s.sharer.sharing = watch.NewSharing(watch.SharingConfig{Lead: s.sharer.askLeader, Read: s.sharer.recorded, Checkpoint: cfg.checkpoint(), Stores: cfg.stores()})

@@ -129,7 +129,7 @@ func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*cluster
 }
 
 // warmEngine implements sets.WarmEngine.
-type warmEngine struct{ *System }
+type warmEngine struct{ ownWork }
 
 func (w warmEngine) ReadSource(ctx context.Context, spec request.Spec, limit int64) ([]byte, int64, error) {
 	found, err := w.Inspect(ctx, spec, content.Validator{}, limit)

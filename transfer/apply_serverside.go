@@ -34,7 +34,7 @@ func (s *State) allowsServerSide() bool {
 	spec := &s.Spec
 	return locator.SchemeOf(spec.Source).HasBuckets() && locator.SchemeOf(spec.Destination).HasBuckets() &&
 		spec.SourceAccount == spec.DestinationAccount &&
-		!s.wantsSHA256() && !spec.RandomAccess && spec.RateLimit == 0 && spec.ContinueFrom == ""
+		!s.wantsSHA256() && !spec.RandomAccess && !spec.HasRateLimit() && spec.ContinueFrom == ""
 }
 
 func (m *machine) onCopyFailed(ev CopyFailed) {

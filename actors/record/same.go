@@ -22,7 +22,7 @@ func SameSpec(a, b *request.Spec) bool {
 		// Commands add these from the environment, which earlier versions did not.
 		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
 	}
-	there.Settings = a.Settings
+	there.Settings, there.TotalRateKey = a.Settings, a.TotalRateKey
 	if a.BetweenServers() {
 		there.Outgoing.SourcePin = a.Outgoing.SourcePin // it is set when the source is opened
 	}

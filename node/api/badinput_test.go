@@ -68,6 +68,8 @@ func TestBadInput(t *testing.T) {
 		{"connections 2^40", "CreateTransfer", with(`"connections":1099511627776`), errcode.Connections, "transfer.connections"},
 		{"rate -1", "CreateTransfer", with(`"limitRate":-1`), errcode.Rate, "transfer.limitRate"},
 		{"rate 1", "CreateTransfer", with(`"limitRate":1`), errcode.Rate, "transfer.limitRate"},
+		{"total rate", "CreateTransfer", with(`"totalRate":"08:00"`), errcode.Rate, "transfer.totalRate"},
+		{"key without total rate", "CreateTransfer", with(`"totalRateKey":"a"`), errcode.Rate, "transfer.totalRateKey"},
 		{"rate NaN", "CreateTransfer", with(`"limitRate":"NaN"`), errcode.Rate, "transfer.limitRate"},
 		{"rate in update", "UpdateTransfer", `{"id":"t1","limitRate":"Infinity"}`, errcode.Rate, "limitRate"},
 		{"retries -1", "CreateTransfer", with(`"retries":-1`), errcode.Retries, "transfer.retries"},

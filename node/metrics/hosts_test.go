@@ -30,16 +30,16 @@ func TestHostsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New("v")
 		for i := range 2 * knownHosts {
-			m.Received(fmt.Sprint("h", i), 1<<20)
+			m.Received("default", fmt.Sprint("h", i), 1<<20)
 		}
 		if got := m.hostSeries(t); len(got) != 3*(shownHosts+1) || got["bytes_total other"] != (2*knownHosts-shownHosts)<<20 {
 			t.Fatalf("%d series, %v", len(got), got)
 		}
 		for range 30 {
-			m.Received("large", 1<<30)
+			m.Received("default", "large", 1<<30)
 			time.Sleep(time.Minute)
 		}
-		m.Sent("large", 1)
+		m.Sent("default", "large", 1)
 		got := m.hostSeries(t)
 		if len(got) > 3*(shownHosts+1) || got["bytes_total large"] == 0 {
 			t.Errorf("%d series, %v", len(got), got)

@@ -17,6 +17,7 @@ import (
 	"godwit/storage"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -38,6 +39,7 @@ type Meter struct {
 	members     *prometheus.GaugeVec
 	hosts       *hostMetrics
 	syncs       *syncMetrics
+	namespaces  *namespaceMetrics
 	calls       *prometheus.HistogramVec
 	callErrors  *prometheus.CounterVec
 	storeTimes  *prometheus.HistogramVec
@@ -62,7 +64,7 @@ func New(version string) *Meter {
 	m.queued = m.histogram("godwit_queue_seconds", "Time that a transfer waited for a slot, by priority.", longTimes, "priority")
 	m.took = m.histogram("godwit_transfer_seconds", "Time from the first slot of a transfer until it was completed, by direction.", longTimes, "direction")
 	m.bytes = m.counter("godwit_transfer_bytes_total", "Bytes moved between server and storage.", "direction")
-	m.hosts, m.syncs = newHostMetrics(m), newSyncMetrics(m)
+	m.hosts, m.syncs, m.namespaces = newHostMetrics(m), newSyncMetrics(m), newNamespaceMetrics(m)
 	m.refetched = m.counter("godwit_refetched_bytes_total", "Bytes that had to be fetched again, by reason.", "reason")
 	m.takeovers = m.counter("godwit_takeovers_total", "Transfers taken over from another owner, by reason.", "reason")
 	m.takeover = m.histogram("godwit_takeover_seconds", "Time until a transfer that was taken over ran again.",
@@ -166,14 +168,16 @@ func (m *Meter) Handler() http.Handler {
 }
 
 // Received implements [actors.Meter].
-func (m *Meter) Received(host string, n int64) {
+func (m *Meter) Received(ns, host string, n int64) {
 	m.bytes.WithLabelValues("DOWNLOAD").Add(float64(n))
+	m.namespaces.bytes.WithLabelValues(ns, "DOWNLOAD").Add(float64(n))
 	m.hosts.moved(host, n)
 }
 
 // Sent implements [actors.Meter].
-func (m *Meter) Sent(host string, n int64) {
+func (m *Meter) Sent(ns, host string, n int64) {
 	m.bytes.WithLabelValues("UPLOAD").Add(float64(n))
+	m.namespaces.bytes.WithLabelValues(ns, "UPLOAD").Add(float64(n))
 	m.hosts.moved(host, n)
 }
 
@@ -220,13 +224,15 @@ func (m *Meter) Called(method, code string, took time.Duration) {
 }
 
 // Waited implements [actors.Meter].
-func (m *Meter) Waited(priority request.Priority, d time.Duration) {
+func (m *Meter) Waited(ns string, priority request.Priority, d time.Duration) {
+	m.namespaces.queued.WithLabelValues(ns).Observe(d.Seconds())
 	m.queued.WithLabelValues(string(priority)).Observe(d.Seconds())
 }
 
 // Ended implements [actors.Meter].
 func (m *Meter) Ended(e actors.End) {
 	m.ended.WithLabelValues(string(e.Phase), string(e.Direction)).Inc()
+	m.namespaces.ended.WithLabelValues(namespace.Of(e.ID), string(e.Phase)).Inc()
 	switch {
 	case e.Phase == transfer.PhaseCompleted:
 		m.took.WithLabelValues(string(e.Direction)).Observe(e.Took.Seconds())

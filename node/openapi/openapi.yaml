@@ -5013,6 +5013,12 @@ components:
             - FAILED
           readOnly: true
           type: string
+        totalRate:
+          description: 'Limits the sum of the transfers in the namespace that have the same total_rate and total_rate_key, on all nodes together: a rate such as "10M", or a schedule such as "08:00,1M 19:00,off" in the local time of the nodes.'
+          type: string
+        totalRateKey:
+          description: Tells sets of transfers with the same total_rate apart. It has the form of an id, and may be empty.
+          type: string
         updateTime:
           format: date-time
           type: string

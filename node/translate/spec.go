@@ -10,6 +10,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/link"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -98,7 +99,27 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	if e := expressibleUpload(m); e != nil {
 		return e
 	}
-	return knownWords(m)
+	return cmp.Or(knownWords(m), checkTotalRate(m))
+}
+
+// maxTotalRate is the longest schedule in bytes.
+const maxTotalRate = 4096
+
+// checkTotalRate is not part of request.Normalize because package link imports package request.
+func checkTotalRate(m *pb.Transfer) *errcode.Error {
+	rate, key := m.GetTotalRate(), m.GetTotalRateKey()
+	switch {
+	case key != "" && (rate == "" || request.CheckID(key) != nil):
+		return errcode.Invalid(errcode.Rate, "transfer.totalRateKey", "totalRateKey needs totalRate, and has the form of an id")
+	case len(rate) > maxTotalRate:
+		return errcode.Invalid(errcode.Rate, "transfer.totalRate", "a schedule has at most %d bytes", maxTotalRate)
+	case rate == "":
+		return nil
+	}
+	if _, err := link.ParseTimetable(rate); err != nil {
+		return errcode.Invalid(errcode.Rate, "transfer.totalRate", "%s", err)
+	}
+	return nil
 }
 
 func knownWords(m *pb.Transfer) *errcode.Error {

@@ -132,7 +132,7 @@ func (t *task) copyLink(ctx context.Context) error {
 func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	copier, ok := t.destination.Backend.(backend.Copier)
 	if !ok || !t.source.scheme.HasBuckets() || t.source.folder.Account != t.destination.folder.Account || t.Source.ETag == "" ||
-		t.spec.Checksums[t.Path].Algorithm != "" || t.spec.Template.RateLimit > 0 || t.noServerCopy.Load() || t.doubt {
+		t.spec.Checksums[t.Path].Algorithm != "" || t.spec.Template.HasRateLimit() || t.noServerCopy.Load() || t.doubt {
 		return false, nil
 	}
 	if err := t.makeRoom(ctx); err != nil {

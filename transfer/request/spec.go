@@ -115,6 +115,10 @@ type Spec struct {
 	Connections int `option:"connections"`
 	// RateLimit is in bytes a second, 0 for none.
 	RateLimit int64
+	// TotalRate is a rate or a schedule, as link.ParseTimetable reads it, for the sum of the
+	// namespace's transfers with the same TotalRate and TotalRateKey; "" for none.
+	TotalRate    string `option:"total_rate"`
+	TotalRateKey string `option:"total_rate_key"`
 	// Start is when it may run at the earliest, zero for at once.
 	Start time.Time
 	// WhileAttached: it runs only while a client follows it.
@@ -156,6 +160,10 @@ func (s Spec) In(ns string) Spec {
 
 // HasAccount reports whether an end has a remote or its own S3 settings.
 func (s *Spec) HasAccount() bool { return !s.SourceAccount.IsZero() || !s.DestinationAccount.IsZero() }
+
+// HasRateLimit reports whether the user has limited the rate, so that the bytes must pass through the
+// transfer's own connections.
+func (s *Spec) HasRateLimit() bool { return s.RateLimit > 0 || s.TotalRate != "" }
 
 // HasChecksum reports whether a digest is declared, so that wrong content is found in the end.
 func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }

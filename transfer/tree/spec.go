@@ -35,7 +35,7 @@ type Spec struct {
 	Name string
 	// Template has what all files share. Source and Destination are folders. Besides them only
 	// accounts, headers, network settings, ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, Labels and RateLimit are set. RateLimit is for the whole run.
+	// PartSize, Retries, Labels, TotalRate and RateLimit are set. RateLimit is for the whole run.
 	Template request.Spec
 
 	Filter  Filter
@@ -175,7 +175,7 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || !reflect.ValueOf(t.Outgoing).IsZero():
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
-			"objectHeaders, priority, costPolicy, limitRate, connections, partSize, retries and labels")
+			"objectHeaders, priority, costPolicy, limitRate, totalRate, connections, partSize, retries and labels")
 	}
 	t.Source, t.Destination, t.Size = source.String(), destination.String(), content.UnknownSize
 	t.Direction = request.DirectionTo(t.Destination)

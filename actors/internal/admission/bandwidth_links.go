@@ -26,10 +26,13 @@ type Links struct {
 	sharing atomic.Pointer[LinkSharing]
 	// syncNow wakes SyncAccounts.
 	syncNow chan struct{}
+	totals  totalRates
 }
 
 // NewLinks returns links without a limit.
-func NewLinks() *Links { return &Links{Now: time.Now, syncNow: make(chan struct{}, 1)} }
+func NewLinks() *Links {
+	return &Links{Now: time.Now, syncNow: make(chan struct{}, 1), totals: totalRates{byName: map[string]*totalRate{}}}
+}
 
 // Notify sets the function that is called when waiting transfers may be able to run.
 func (l *Links) Notify(changed func()) { l.notify.Store(&changed) }
@@ -105,16 +108,16 @@ func (l *Links) next(cfg LinksConfig, before *linkSet) *linkSet {
 }
 
 // Decide returns whether a transfer from or to a host may run now.
-func (l *Links) Decide(host string, d request.Direction, cost request.CostPolicy) link.Decision {
+func (l *Links) Decide(host string, spec *request.Spec) link.Decision {
 	if now := l.current.Load(); now != nil {
 		for _, pipe := range now.linksTo(host) {
 			usage, open := pipe.account.usage()
-			if answer := pipe.Decide(link.Query{Now: l.Now(), Direction: d, Cost: cost, Usage: usage, OpenUntil: open}); answer.Pause != "" {
+			if answer := pipe.Decide(link.Query{Now: l.Now(), Direction: spec.Direction, Cost: spec.Cost, Usage: usage, OpenUntil: open}); answer.Pause != "" {
 				return answer
 			}
 		}
 	}
-	return link.Decision{}
+	return l.decideTotal(spec)
 }
 
 // NodeRate returns the node's own limit for downloads in bytes per second, 0 for none, and reports
@@ -130,8 +133,11 @@ func (l *Links) NodeRate() (rate int64, closed bool) {
 	return rate, rate == 0
 }
 
-// linksTo returns the links for bytes from or to a host.
+// linksTo returns the links for bytes from or to a host. A nil set has none.
 func (l *linkSet) linksTo(host string) []*linkState {
+	if l == nil {
+		return nil
+	}
 	out := make([]*linkState, 0, 2)
 	if l.node != nil {
 		out = append(out, l.node)

@@ -28,7 +28,7 @@ func newLink(t testing.TB, name, timetable string, hosts ...string) *link.Link {
 
 // move moves as many bytes as allowed until ctx ends, and counts them.
 func move(ctx context.Context, l *Links, host string, d request.Direction) *atomic.Int64 {
-	moved, path := &atomic.Int64{}, l.Path(host, d)
+	moved, path := &atomic.Int64{}, l.Path(host, &request.Spec{Direction: d})
 	go func() {
 		for ctx.Err() == nil {
 			n := path.ChunkSize(mib)
@@ -104,7 +104,7 @@ func TestNewLimitsHoldAtOnce(t *testing.T) {
 func TestWaitEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLinks()
-		path := l.Path("a.example", request.Upload)
+		path := l.Path("a.example", &request.Spec{Direction: request.Upload})
 		if n, err := path.ChunkSize(mib), path.Wait(t.Context(), mib); n != mib || err != nil {
 			t.Errorf("without a link: %d, %v", n, err)
 		}

@@ -14,12 +14,22 @@ type Path struct {
 	links     *Links
 	host      string
 	direction request.Direction
+	// total is the name of the total rate, or "".
+	total     string
 	finishing atomic.Bool
 }
 
-// Path returns the path to or from a host.
-func (l *Links) Path(host string, d request.Direction) *Path {
-	return &Path{links: l, host: host, direction: d}
+// Path returns the path of a transfer to or from a host.
+func (l *Links) Path(host string, spec *request.Spec) *Path {
+	return &Path{links: l, host: host, direction: spec.Direction, total: totalName(spec)}
+}
+
+// through returns the links that limit the path.
+func (p *Path) through(links *linkSet) []*linkState {
+	if total := p.links.total(p.total); total != nil {
+		return append(links.linksTo(p.host), total)
+	}
+	return links.linksTo(p.host)
 }
 
 // Finish removes all limits from a transfer that cannot be interrupted any more.
@@ -32,10 +42,10 @@ const recheckInterval = 100 * time.Millisecond
 // ctx ends.
 func (p *Path) Wait(ctx context.Context, n int) error {
 	links := p.links.current.Load()
-	if links == nil {
+	pipes := p.through(links)
+	if len(pipes) == 0 {
 		return nil
 	}
-	pipes := links.linksTo(p.host)
 	for _, pipe := range pipes {
 		pipe.limiter(p.direction).count(int64(n))
 		if pipe.Budget.Limited() && pipe.account.count(n) {
@@ -60,11 +70,9 @@ func (p *Path) Wait(ctx context.Context, n int) error {
 // Slowest returns the name of the link with the lowest rate; "" is the limit of the node itself.
 func (p *Path) Slowest() string {
 	name, least := "", link.Unlimited
-	if links := p.links.current.Load(); links != nil {
-		for _, pipe := range links.linksTo(p.host) {
-			if rate := pipe.rateAt(time.Now(), p.direction); rate <= least {
-				name, least = pipe.Name, rate
-			}
+	for _, pipe := range p.through(p.links.current.Load()) {
+		if rate := pipe.rateAt(time.Now(), p.direction); rate <= least {
+			name, least = pipe.Name, rate
 		}
 	}
 	return name
@@ -75,11 +83,7 @@ const minChunk = 4 << 10
 
 // ChunkSize returns how many of n bytes to move at once, so that the rate is even.
 func (p *Path) ChunkSize(n int) int {
-	links := p.links.current.Load()
-	if links == nil {
-		return n
-	}
-	for _, pipe := range links.linksTo(p.host) {
+	for _, pipe := range p.through(p.links.current.Load()) {
 		rate := pipe.rateAt(time.Now(), p.direction)
 		n = min(n, int(max(minChunk, rate/100)))
 	}

@@ -41,11 +41,13 @@ var (
 
 // Grant waits until any node may move n more bytes over a link.
 func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n int64) error {
-	now := l.current.Load()
-	if now == nil || now.byName[name] == nil {
+	p := l.total(name)
+	if now := l.current.Load(); p == nil && now != nil {
+		p = now.byName[name]
+	}
+	if p == nil {
 		return errNoLink
 	}
-	p := now.byName[name]
 	f := p.grantLimiter(d)
 	f.count(n)
 	for {

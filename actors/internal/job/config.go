@@ -86,8 +86,8 @@ type Config struct {
 type Meter interface {
 	// Received counts bytes from sources, Refetched those that had to be fetched again (reason:
 	// "retry", "restart", "takeover"). Sent counts bytes of uploads, including repeated ones.
-	Received(host string, n int64)
-	Sent(host string, n int64)
+	Received(namespace, host string, n int64)
+	Sent(namespace, host string, n int64)
 	// HostFailed counts a failed request; wait is how long the host asked for no requests.
 	HostFailed(host string, wait time.Duration)
 	Refetched(reason string, n int64)
@@ -95,6 +95,6 @@ type Meter interface {
 	// how long after the start of the node it ran again.
 	Takeover(reason string, after time.Duration)
 	// Waited records how long a transfer waited for a slot, Ended how one ended.
-	Waited(priority request.Priority, d time.Duration)
+	Waited(namespace string, priority request.Priority, d time.Duration)
 	Ended(e End)
 }

@@ -106,7 +106,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 // received returns a function that counts bytes from the source.
 func (t *job) received() func(n int64) {
 	host := places.Host(t.state.Spec.Source)
-	return func(n int64) { t.cfg.Meter.Received(host, n) }
+	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 
 // copySource returns what a copy sends: the spooled content, or else the file on the server.

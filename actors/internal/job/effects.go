@@ -379,7 +379,7 @@ func (t *job) fetch(ctx actor.Context) {
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },
 		StoreFailed: func(err error) transfer.Event { return storeFailed(err) },
-		Received:    func(n int64) { t.cfg.Meter.Received(host, n) },
+		Received:    func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) },
 		Refetched:   t.cfg.Meter.Refetched,
 	}
 	if state.Spec.RandomAccess {

@@ -42,14 +42,14 @@ func (m *meter) HostFailed(_ string, wait time.Duration) {
 	defer m.mu.Unlock()
 	m.paused += wait
 }
-func (*meter) Received(string, int64)                   {}
-func (*meter) Sent(string, int64)                       {}
-func (*meter) Refetched(string, int64)                  {}
-func (*meter) Takeover(string, time.Duration)           {}
-func (*meter) Waited(request.Priority, time.Duration)   {}
-func (*meter) Ended(End)                                {}
-func (*meter) Fenced()                                  {}
-func (*meter) StateWrite(string, string, time.Duration) {}
+func (*meter) Received(string, string, int64)                 {}
+func (*meter) Sent(string, string, int64)                     {}
+func (*meter) Refetched(string, int64)                        {}
+func (*meter) Takeover(string, time.Duration)                 {}
+func (*meter) Waited(string, request.Priority, time.Duration) {}
+func (*meter) Ended(End)                                      {}
+func (*meter) Fenced()                                        {}
+func (*meter) StateWrite(string, string, time.Duration)       {}
 
 // shard starts one transfer, and grants it a slot when it requests one.
 type shard struct {

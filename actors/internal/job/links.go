@@ -12,7 +12,7 @@ import (
 
 // useLinks sets the network path for the next request.
 func (t *job) useLinks() {
-	t.path = t.cfg.Links.Path(places.Host(t.state.SourceURL()), t.state.Spec.Direction)
+	t.path = t.cfg.Links.Path(places.Host(t.state.SourceURL()), &t.state.Spec)
 	t.run.Through(t.path)
 }
 
@@ -55,7 +55,7 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 		why := "it is to start at " + link.FormatTime(now.Local(), spec.Start.Local())
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
 	}
-	return c.Links.Decide(places.Host(s.SourceURL()), spec.Direction, spec.Cost)
+	return c.Links.Decide(places.Host(s.SourceURL()), spec)
 }
 
 // PauseIfMustWait pauses a new transfer that may not run yet, so that it is recorded only once and

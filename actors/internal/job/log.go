@@ -8,6 +8,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
 
@@ -21,7 +22,7 @@ func (t *job) logChange(before *transfer.State) {
 	message := ""
 	switch s.Phase {
 	case transfer.PhaseRunning:
-		t.cfg.Meter.Waited(s.Spec.Priority, t.sinceQueued())
+		t.cfg.Meter.Waited(t.namespace(), s.Spec.Priority, t.sinceQueued())
 		if s.Failures > 0 || s.Outages > 0 {
 			return // the line before it said that it is tried again
 		}
@@ -50,6 +51,9 @@ func (t *job) logChange(before *transfer.State) {
 			slog.String("transfer", t.ID))
 	}
 }
+
+// namespace returns the namespace of the transfer.
+func (t *job) namespace() string { return namespace.Of(t.ID) }
 
 // sinceQueued returns how long the transfer has waited for its slot.
 func (t *job) sinceQueued() time.Duration {

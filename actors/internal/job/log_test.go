@@ -42,4 +42,4 @@ func (s atSite) At(site string) storage.ObjectStore { return atSite{site: site} 
 // noMeter counts nothing.
 type noMeter struct{ Meter }
 
-func (noMeter) Waited(request.Priority, time.Duration) {}
+func (noMeter) Waited(string, request.Priority, time.Duration) {}

@@ -27,7 +27,7 @@ func (t *job) receive(ctx actor.Context) {
 		if err != nil {
 			return storeFailed(err)
 		}
-		if err := run.Receive(buf, func(n int64) { t.cfg.Meter.Received(host, n) }); err != nil {
+		if err := run.Receive(buf, func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }); err != nil {
 			memory.Pool.Put(buf)
 			return transfer.FetchFailed{Err: err}
 		}

@@ -103,7 +103,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 			Store: t.cfg.Stores.Of(spec, s.Source), Name: locator.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
 		}
 	}
-	return send.NewContent(run, spec.Content(), sourceOf, func(n int64) { t.cfg.Meter.Sent(host, n) })
+	return send.NewContent(run, spec.Content(), sourceOf, func(n int64) { t.cfg.Meter.Sent(t.namespace(), host, n) })
 }
 
 // upload returns the upload for its protocol.

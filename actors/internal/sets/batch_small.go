@@ -15,6 +15,7 @@ import (
 	"godwit/storage/mirror"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 	"godwit/transfer/tree"
 )
@@ -277,8 +278,8 @@ func (l *batchLogic) startSmall(ctx actor.Context) {
 
 // pacer returns the function that counts the bytes of an attempt and applies all rate limits.
 func (l *batchLogic) pacer(s *smallFiles) func(context.Context, int) error {
-	t, host := &l.spec.Template, l.host()
-	path, count := l.cfg.Batches.Links.Path(host, t.Direction), l.cfg.Batches.Meter.Received
+	t, ns, host := &l.spec.Template, namespace.Of(l.At.ID), l.host()
+	path, count := l.cfg.Batches.Links.Path(host, t), l.cfg.Batches.Meter.Received
 	if t.Direction == request.Upload {
 		count = l.cfg.Batches.Meter.Sent
 	}
@@ -288,7 +289,7 @@ func (l *batchLogic) pacer(s *smallFiles) func(context.Context, int) error {
 		limiter.AllowN(time.Now(), limiter.Burst()) // or each batch would add a burst to the run's rate
 	}
 	return func(c context.Context, n int) error {
-		count(host, int64(n))
+		count(ns, host, int64(n))
 		for rest := n; limiter != nil && rest > 0; rest -= limiter.Burst() {
 			if err := limiter.WaitN(c, min(rest, limiter.Burst())); err != nil {
 				return err

@@ -37,8 +37,8 @@ type Batches struct {
 
 // TrafficMeter counts the bytes and failures of small files, as for transfers.
 type TrafficMeter interface {
-	Received(host string, n int64)
-	Sent(host string, n int64)
+	Received(namespace, host string, n int64)
+	Sent(namespace, host string, n int64)
 	HostFailed(host string, wait time.Duration)
 }
 

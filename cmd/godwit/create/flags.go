@@ -39,6 +39,7 @@ type specFlags struct {
 	priority, cost           string
 	recoverable              []int32
 	limitRate                option.Rate
+	totalRate                totalRate
 	retries                  int32
 	retriesGiven             bool
 	labels                   []string
@@ -100,6 +101,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs requests to --resolver (default: a new secret)")
 	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
+	fs.Var(&f.totalRate, "total-rate", "maximum bytes per second for all files together, or a schedule")
 	f.start.Add(fs)
 	addPlainFlags(fs, f.plain, plainTransferFlags)
 	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "maximum number of consecutive retries without progress")
@@ -141,6 +143,7 @@ func (f *specFlags) common() *pb.Transfer {
 		StartTime:  f.start.Message(),
 	}
 	proto.Merge(t, f.plain)
+	f.totalRate.apply(t, f.set)
 	t.RecoverableStatuses = f.recoverable
 	if f.retriesGiven {
 		t.Retries = &f.retries

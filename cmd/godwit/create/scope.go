@@ -73,7 +73,7 @@ var flagScopes = map[string][]condition{
 	"source-endpoint-url": {fromS3}, "source-profile": {fromS3}, "no-sign-request": {withS3}, "request-payer": {withS3},
 
 	// The request.
-	"method": nil, "header": nil, "body": nil, "mirror": nil, "retries": nil, "limit-rate": nil,
+	"method": nil, "header": nil, "body": nil, "mirror": nil, "retries": nil, "limit-rate": nil, "total-rate": nil,
 	"recoverable":          {overHTTP},
 	"resolver":             {with("recoverable"), overHTTP},
 	"attention-ttl":        {with("recoverable"), overHTTP},

@@ -27,7 +27,7 @@ type layout struct {
 // layouts has the commands with many flags. All others have defaultLayout.
 var layouts = map[string]layout{
 	"get": {transferGroups, "out directory-prefix input-file recursive if-exists if-newer continue checksum checksum-file " +
-		"user header limit-rate quiet output server detach"},
+		"user header limit-rate total-rate quiet output server detach"},
 	"put":         {transferGroups, "input-file if-exists protocol form checksum user header key limit-rate quiet output server detach"},
 	"cp":          {transferGroups, "if-exists if-newer checksum user source-user dest-user header limit-rate quiet output server detach"},
 	"sync":        {syncGroups, "include exclude delete dry-run server"},

@@ -526,6 +526,12 @@ type Transfer struct {
 	IfExists ExistsPolicy_IfExists `protobuf:"varint,26,opt,name=if_exists,json=ifExists,proto3,enum=godwit.v1.ExistsPolicy_IfExists" json:"if_exists,omitempty"`
 	// Bytes a second; 0 is no limit.
 	LimitRate int64 `protobuf:"varint,27,opt,name=limit_rate,json=limitRate,proto3" json:"limit_rate,omitempty"`
+	// Limits the sum of the transfers in the namespace that have the same total_rate and total_rate_key,
+	// on all nodes together: a rate such as "10M", or a schedule such as "08:00,1M 19:00,off" in the
+	// local time of the nodes.
+	TotalRate string `protobuf:"bytes,100,opt,name=total_rate,json=totalRate,proto3" json:"total_rate,omitempty"`
+	// Tells sets of transfers with the same total_rate apart. It has the form of an id, and may be empty.
+	TotalRateKey string `protobuf:"bytes,101,opt,name=total_rate_key,json=totalRateKey,proto3" json:"total_rate_key,omitempty"`
 	// Bounds the connections of this transfer; 0 is automatic.
 	Connections int32 `protobuf:"varint,28,opt,name=connections,proto3" json:"connections,omitempty"`
 	// How many tries in a row may fail without progress; 10 when absent.
@@ -818,6 +824,20 @@ func (x *Transfer) GetLimitRate() int64 {
 		return x.LimitRate
 	}
 	return 0
+}
+
+func (x *Transfer) GetTotalRate() string {
+	if x != nil {
+		return x.TotalRate
+	}
+	return ""
+}
+
+func (x *Transfer) GetTotalRateKey() string {
+	if x != nil {
+		return x.TotalRateKey
+	}
+	return ""
 }
 
 func (x *Transfer) GetConnections() int32 {
@@ -4761,7 +4781,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa5\x17\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x17\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4794,7 +4814,10 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x06digest\x18\x19 \x01(\tR\x06digest\x12=\n" +
 	"\tif_exists\x18\x1a \x01(\x0e2 .godwit.v1.ExistsPolicy.IfExistsR\bifExists\x12\x1d\n" +
 	"\n" +
-	"limit_rate\x18\x1b \x01(\x03R\tlimitRate\x12 \n" +
+	"limit_rate\x18\x1b \x01(\x03R\tlimitRate\x12\x1d\n" +
+	"\n" +
+	"total_rate\x18d \x01(\tR\ttotalRate\x12$\n" +
+	"\x0etotal_rate_key\x18e \x01(\tR\ftotalRateKey\x12 \n" +
 	"\vconnections\x18\x1c \x01(\x05R\vconnections\x12\x1d\n" +
 	"\aretries\x18\x1d \x01(\x05H\x00R\aretries\x88\x01\x01\x121\n" +
 	"\x14recoverable_statuses\x18\x1e \x03(\x05R\x13recoverableStatuses\x12#\n" +

@@ -16,6 +16,8 @@ spec:
   endpoints:
     - port: api
       path: /metrics
+      # Keeps the label "namespace" of godwit_namespace_* instead of that of Kubernetes.
+      honorLabels: true
       interval: {{ .Values.serviceMonitor.interval }}
       scheme: {{ include "godwit.scheme" . }}
       authorization:

@@ -1,0 +1,90 @@
+package admission
+
+import (
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/link"
+	"godwit/transfer/namespace"
+	"godwit/transfer/request"
+)
+
+// The transfers of one command can have a total rate. It works as a link that only these transfers
+// use. The name of that link contains its schedule, so any node can grant its bytes.
+
+const (
+	// totalPrefix begins the name of a total rate. The names of configured links have no space.
+	totalPrefix = "total "
+	// totalKept is how long a total rate is kept after its last use.
+	totalKept = time.Minute
+)
+
+// totalName returns the name of a transfer's total rate, "" if it has none.
+func totalName(spec *request.Spec) string {
+	if spec.TotalRate == "" {
+		return ""
+	}
+	return totalPrefix + namespace.Of(spec.ID) + "/" + spec.TotalRateKey + " " + spec.TotalRate
+}
+
+// IsTotalRate reports whether a name from [Path.Slowest] stands for the transfer's total rate.
+func IsTotalRate(name string) bool { return strings.HasPrefix(name, totalPrefix) }
+
+// totalRates has the total rates that were used recently.
+type totalRates struct {
+	mu     sync.Mutex
+	byName map[string]*totalRate
+	swept  time.Time
+}
+
+type totalRate struct {
+	*linkState
+	used time.Time
+}
+
+// total returns the link for a name from totalName, and nil for any other name.
+func (l *Links) total(name string) *linkState {
+	if !IsTotalRate(name) {
+		return nil
+	}
+	t, now := &l.totals, time.Now()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now.Sub(t.swept) > totalKept {
+		maps.DeleteFunc(t.byName, func(_ string, r *totalRate) bool { return now.Sub(r.used) > totalKept })
+		t.swept = now
+	}
+	r := t.byName[name]
+	if r == nil {
+		_, text, _ := strings.Cut(name[len(totalPrefix):], " ")
+		table, err := link.ParseTimetable(text)
+		if err != nil {
+			return nil // the API refuses such a rate
+		}
+		one := &link.Link{Name: name, Timetable: table, Rates: link.Rates{Down: link.Unlimited, Up: link.Unlimited}, Location: time.Local, Class: link.Free}
+		r = &totalRate{linkState: &linkState{Link: one, account: &bandwidthAccount{}, now: l.Now}}
+		t.byName[name] = r
+	}
+	r.used = now
+	return r.linkState
+}
+
+// decideTotal pauses a transfer while the schedule of its total rate is 0.
+func (l *Links) decideTotal(spec *request.Spec) link.Decision {
+	total := l.total(totalName(spec))
+	if total == nil {
+		return link.Decision{}
+	}
+	now := l.Now().In(total.Location)
+	if total.Timetable.At(now).Of(spec.Direction) > 0 {
+		return link.Decision{}
+	}
+	d := link.Decision{Pause: transfer.PauseSystemPolicy, Until: total.Timetable.NextOpen(now, spec.Direction), Message: "the schedule of --total-rate is 0"}
+	if !d.Until.IsZero() {
+		d.Message += " until " + link.FormatTime(now, d.Until)
+	}
+	return d
+}

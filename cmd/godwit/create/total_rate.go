@@ -1,0 +1,53 @@
+package create
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+
+	"github.com/spf13/pflag"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/link"
+)
+
+// totalRate is the value of --total-rate.
+type totalRate struct {
+	text string
+	// key is set by the first call of apply.
+	key string
+}
+
+// String implements pflag.Value.
+func (r *totalRate) String() string { return r.text }
+
+// Type implements pflag.Value.
+func (r *totalRate) Type() string { return "rate" }
+
+// Set implements pflag.Value.
+func (r *totalRate) Set(text string) error {
+	r.text = text
+	_, err := link.ParseTimetable(text)
+	return err
+}
+
+// apply makes a transfer share the rate with the others of its command. The key is the same when the
+// command is repeated, even with a longer list, so that old and new transfers share one rate. It is too
+// short to confirm a guess of a password in a URL.
+func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
+	if r.text == "" {
+		return
+	}
+	if r.key == "" {
+		// Without them, equal commands from different places share a rate.
+		host, _ := os.Hostname()
+		folder, _ := os.Getwd()
+		identity := append([]string{host, folder}, flags.Args()...)
+		if list := flags.Lookup("input-file"); list != nil {
+			identity = append(identity, list.Value.String())
+		}
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q", identity))
+		r.key = fmt.Sprintf("%x", sum[:3])
+	}
+	t.TotalRate, t.TotalRateKey = r.text, r.key
+}
