@@ -43,7 +43,7 @@ func (rt *router) ask(ctx context.Context, to *actor.PID, msg any) (any, error) 
 	case <-rt.ended: // an actor that crashes answers nothing
 		return nil, record.OutcomeUnknown("")
 	case <-ctx.Done():
-		return nil, &errcode.Error{Code: errcode.StoreUnavailable, Message: "no answer in time; the outcome is not known", Err: context.Cause(ctx)}
+		return nil, &errcode.Error{Code: errcode.StoreUnavailable, Message: "the request timed out, so its outcome is unknown", Err: context.Cause(ctx)}
 	}
 }
 

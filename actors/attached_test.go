@@ -29,10 +29,10 @@ func (b *bubble) follow(sys *actors.System, id string) (leave context.CancelFunc
 	return cancel
 }
 
-// waitsForClient fails the test unless a transfer is paused because no client follows it.
+// waitsForClient fails the test unless a transfer is paused because no client is watching.
 func (b *bubble) waitsForClient(sys *actors.System, id string) {
 	b.Helper()
-	b.waits(sys, id, transfer.PauseSystemPolicy, "no client follows it")
+	b.waits(sys, id, transfer.PauseSystemPolicy, "no client is watching")
 }
 
 // TestWhileAttached has clients come and go: the transfer runs while there is one, and for

@@ -3,12 +3,14 @@ package actors
 import (
 	"context"
 	"io"
+	"strings"
 
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/request"
 )
 
@@ -127,6 +129,6 @@ func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	}
 	return &errcode.Error{
 		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
-		Message: "the destination exists; choose another, or say what to do with if_exists",
+		Message: strings.TrimPrefix(locator.Literal(spec.Destination), "file://") + " already exists",
 	}
 }

@@ -37,7 +37,7 @@ func (s *System) explainHere(ctx context.Context, id string) *message.Result {
 	switch state := &res.Snapshot.State; {
 	case state.Phase.Terminal():
 	case res.Snapshot.Node != s.cfg.Node:
-		waiting = "node " + res.Snapshot.Node + " had it and has neither released it nor been proven to have ended; its lease must run out first"
+		waiting = "node " + res.Snapshot.Node + " owns the transfer and may still be running, so its lease must expire first"
 	case state.Phase == transfer.PhaseQueued:
 		why, err := askFor[*admission.Explanation](ctx, s.router, s.slots, &admission.Explain{ID: id})
 		if err != nil {

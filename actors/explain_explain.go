@@ -16,7 +16,7 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 	}
 	switch s.Phase {
 	case transfer.PhaseIdle:
-		out = append(out, "it was created without being started; start it")
+		out = append(out, "the transfer was created without being started; start it with 'godwit transfer start'")
 	case transfer.PhaseQueued:
 		if waiting == "" {
 			waiting = "it is about to run"
@@ -27,14 +27,14 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 			out = append(out, pauseText(s, p))
 		}
 		if at := s.AttentionDeadline; !at.IsZero() {
-			out = append(out, "it fails at "+at.UTC().Format(time.RFC3339)+" unless somebody attends to it")
+			out = append(out, "it fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
 		}
 	case transfer.PhaseRunning:
 		out = append(out, now.sentences(s)...)
 	case transfer.PhaseVerifying:
-		out = append(out, "it is running: every byte is there and the digest is being computed")
+		out = append(out, "it is running: all data has arrived and the checksum is being computed")
 	case transfer.PhaseCompleting:
-		out = append(out, "it is running: the result is being published")
+		out = append(out, "it is running: the file is being finalized")
 	case transfer.PhaseCompleted:
 		out = append(out, "it has completed")
 	case transfer.PhaseCanceled:
@@ -46,7 +46,7 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 		out = append(out, f.String())
 	}
 	if s.Err != nil && s.Phase != transfer.PhaseCompleted {
-		out = append(out, "last failure: "+s.Err.Error())
+		out = append(out, "last failure: "+s.Err.Text())
 	}
 	return out
 }
@@ -54,9 +54,9 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 // failedFor says what a failed transfer needs.
 func failedFor(e *errcode.Error) string {
 	if e != nil && e.Code == errcode.MaybeDuplicate {
-		return "it has failed; look whether the upload arrived: a retry sends it again"
+		return "the upload has failed; check whether it arrived, because a retry sends it again"
 	}
-	return "it has failed; retry it once the cause is gone"
+	return "the transfer has failed; fix the cause, then retry it"
 }
 
 func pauseText(s *transfer.State, p transfer.PauseReason) string {
@@ -68,8 +68,8 @@ func pauseText(s *transfer.State, p transfer.PauseReason) string {
 
 var pauseWords = map[transfer.PauseReason]string{
 	transfer.PauseApplication:      "it was paused by a user; resume it",
-	transfer.PauseCostedNetwork:    "its cost policy does not allow the network at hand",
-	transfer.PauseNoNetwork:        "there is no network; it looks again by itself",
-	transfer.PauseRecoverableError: "it met a declared recoverable error; mend the cause and resume it",
-	transfer.PauseSystemPolicy:     "no command works on it; run its command again, or resume it",
+	transfer.PauseCostedNetwork:    "its cost policy does not allow the current network link",
+	transfer.PauseNoNetwork:        "the network is down; the transfer resumes automatically",
+	transfer.PauseRecoverableError: "the transfer was paused after a --recoverable status; set a new URL or header, then resume it",
+	transfer.PauseSystemPolicy:     "the transfer was interrupted; run its command again, or resume it",
 }

@@ -61,7 +61,7 @@ func connections(n int) string {
 // limit names what limits the transfer, and what can be done about it.
 func (r explainRunning) limit(s *transfer.State) string {
 	upload := s.Spec.Direction == request.Upload
-	server := "the server " + r.Host + " or the way to it"
+	server := "the server " + r.Host + " or the network path to it"
 	switch {
 	case r.Limit == fetch.Rate:
 		return "its own rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"

@@ -18,12 +18,12 @@ func TestExplainUpload(t *testing.T) {
 	}
 	for want, s := range map[string]*transfer.State{
 		"is being asked": upload(func(*transfer.State) {}),
-		"for its digest": upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
+		"the checksum is being computed": upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
 		"tus, because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
 			s.Session = remote.Session{Protocol: remote.ProtocolTus, Reason: "it says so", Offset: 4}
 		}),
 		"put, because it was asked for; how much": upload(func(s *transfer.State) {
-			s.Session = remote.Session{Protocol: remote.ProtocolPut, Reason: "it was asked for"}
+			s.Session = remote.Session{Protocol: remote.ProtocolPut, Reason: "that protocol was requested"}
 		}),
 	} {
 		if got := strings.Join(explainState(s, "", explainRunning{}), "\n"); !strings.Contains(got, want) {

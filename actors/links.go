@@ -100,7 +100,7 @@ func (s *System) OpenLink(ctx context.Context, name string, d time.Duration, by 
 	named := func(l admission.LinkStatus) bool { return l.Name == name }
 	if !slices.ContainsFunc(s.Links(), named) {
 		return admission.LinkStatus{}, &errcode.Error{
-			Code: errcode.LinkNotFound, Op: "open link", Subject: name, Message: "the configuration of this node has no such link",
+			Code: errcode.LinkNotFound, Op: "open link", Subject: name, Message: "the node's configuration has no link named " + name,
 		}
 	}
 	now := s.cfg.Links.Now().UTC()

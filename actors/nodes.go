@@ -29,6 +29,9 @@ type nodeAdmin struct {
 // drainPoll is the interval for checking a draining node.
 const drainPoll = 200 * time.Millisecond
 
+// roleWait is how long Cordon waits for the topology to show the new role.
+const roleWait = 2 * time.Second
+
 // Alive returns once the actors of this node answer, whether or not it reaches the state store
 // and other nodes.
 func (na *nodeAdmin) Alive(ctx context.Context) error {
@@ -76,6 +79,13 @@ func (na *nodeAdmin) Cordon(ctx context.Context, name string, cordoned bool) (No
 	if err := na.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err
 	}
+	// The new role arrives by gossip. A node that is stopping stays draining, so the wait is bounded.
+	for range roleWait / drainPoll {
+		m, err := na.memberNamed(name)
+		if err != nil || m.Cordoned == cordoned && !m.Draining && m.State != MemberDraining || retry.Sleep(ctx, drainPoll) != nil {
+			break
+		}
+	}
 	return na.node(ctx, name)
 }
 
@@ -96,7 +106,7 @@ func (na *nodeAdmin) Drain(ctx context.Context, name string) (NodeStatus, error)
 		if err := retry.Sleep(ctx, drainPoll); err != nil {
 			return n, &errcode.Error{
 				Code: errcode.ShuttingDown, Op: "drain", Subject: name, Err: err,
-				Message: "the node still gives away what it has; ask again",
+				Message: "the node is still draining; repeat the request",
 			}
 		}
 	}
@@ -120,7 +130,7 @@ func (rt *router) memberNamed(name string) (Member, error) {
 			return *m, nil
 		}
 	}
-	return Member{}, &errcode.Error{Code: errcode.NodeNotFound, Op: "find node", Subject: name, Field: "name", Message: "the cluster has no node of this name"}
+	return Member{}, &errcode.Error{Code: errcode.NodeNotFound, Op: "find node", Subject: name, Field: "name", Message: "there is no node named " + name}
 }
 
 // assign sets the role of a node.
@@ -132,7 +142,7 @@ func (na *nodeAdmin) assign(ctx context.Context, name string, role ownership.Rol
 	case na.routes.Load().alone:
 		return &errcode.Error{
 			Code: errcode.State, Op: "change node", Subject: name,
-			Message: "the node is alone: there is nobody to take what it has",
+			Message: "this is the only node, so no other node can take its work",
 		}
 	case m.Name == na.cfg.Node:
 		return na.setRole(ctx, role)

@@ -19,7 +19,7 @@ func TestDigestsOfServersForAnObjectStore(t *testing.T) {
 
 // oddDigests are servers that send digests along, most of them of something else.
 func oddDigests() []oddServer {
-	const differs = "the server says that it is"
+	const differs = "mismatch: the server reports"
 	wrong := md5.Sum([]byte("something else"))
 	right := md5.Sum(oddContent)
 	wrongMD5, rightMD5 := base64.StdEncoding.EncodeToString(wrong[:]), base64.StdEncoding.EncodeToString(right[:])

@@ -38,7 +38,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 	}{
 		"server": {
 			func(b *bubble) { b.source.Script = slow }, nil,
-			[]string{" KiB/s over 16 connections, about ", " left", "limited by the server origin.example or the way to it"},
+			[]string{" KiB/s over 16 connections, about ", " left", "limited by the server origin.example or the network path to it"},
 		},
 		"connections to the host": {
 			func(b *bubble) {

@@ -121,7 +121,7 @@ func freeFor(r *routes, id string) (Member, *errcode.Error) {
 		return *m, nil
 	}
 	e := record.NotHere(id)
-	e.Message = "no node may be given transfers at the moment: all are draining"
+	e.Message = "no node accepts transfers, because all are draining; uncordon a node"
 	return Member{}, e
 }
 
@@ -300,7 +300,7 @@ func peerError(id, node string, err error) *errcode.Error {
 		e.Message = "its node " + node + " does not answer; try again in a moment"
 		return e
 	}
-	e.Message = "its node " + node + " gave no answer; whether the request was carried out is not known, read it again"
+	e.Message = "its node " + node + " gave no answer; the outcome of the request is unknown, so check the current state"
 	return e
 }
 

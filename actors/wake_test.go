@@ -107,7 +107,7 @@ func TestAttentionExpires(t *testing.T) {
 		settle(23 * time.Hour)
 		b.want(sys, "a", transfer.PhasePaused)
 		_, reasons, err := sys.Explain(b.Context(), "a")
-		if err != nil || !strings.Contains(strings.Join(reasons, " "), "unless somebody attends to it") {
+		if err != nil || !strings.Contains(strings.Join(reasons, " "), "unless it is resumed") {
 			b.Errorf("explained by %q, %v", reasons, err)
 		}
 		sys.Abandon()

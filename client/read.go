@@ -116,7 +116,7 @@ func (r *reader) failure(err error) *Error {
 }
 
 func restartedError(id string) *Error {
-	return &Error{Op: "read transfer", ID: id, Code: codeSourceChanged, Message: "the transfer began again after bytes of it were read"}
+	return &Error{Op: "read transfer", ID: id, Code: codeSourceChanged, Message: "the transfer started over while it was being read"}
 }
 
 func (r *reader) closeStream() {

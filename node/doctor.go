@@ -132,7 +132,7 @@ func (d *doctor) dataDir(cfg config.Config) {
 		d.add(area, "folder", SeverityError, err.Error())
 		return
 	case !info.IsDir():
-		d.add(area, "folder", SeverityError, cfg.DataDir+" is no folder")
+		d.add(area, "folder", SeverityError, cfg.DataDir+" is not a folder")
 		return
 	case info.Mode().Perm()&secret.GroupAndOtherBits != 0:
 		d.add(area, "permissions", SeverityWarning, fmt.Sprintf("%s has mode %04o, others can look in: use chmod 700", cfg.DataDir, info.Mode().Perm()))

@@ -90,7 +90,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings callers.Settings,
 		return nil, err
 	}
 	if err := os.MkdirAll(full.DataDir, 0o700); err != nil {
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be made; name another folder with --data-dir", Err: err}
+		return nil, &config.Error{Key: "data-dir", Message: "cannot be created; choose another folder with --data-dir", Err: err}
 	}
 	socket, err := socketPath(full.DataDir)
 	if err != nil {

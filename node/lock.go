@@ -21,14 +21,14 @@ const serveLock = "serve.lock"
 // no locks the lease of the node's name has to do.
 func lockDataDir(dir string) (io.Closer, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, &config.Error{Key: "data-dir", Message: "cannot be made; name another folder with --data-dir", Err: err}
+		return nil, &config.Error{Key: "data-dir", Message: "cannot be created; choose another folder with --data-dir", Err: err}
 	}
 	lock, err := tryLock(filepath.Join(dir, serveLock))
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		return io.NopCloser(nil), nil
 	case errors.Is(err, errLocked):
-		return nil, &config.Error{Key: "data-dir", Message: "another process serves from it", Err: err}
+		return nil, &config.Error{Key: "data-dir", Message: "another node is running on this folder", Err: err}
 	case err != nil:
 		return nil, &config.Error{Key: "data-dir", Message: "cannot be locked", Err: err}
 	}

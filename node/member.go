@@ -199,7 +199,7 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 
 // listenError is why an address cannot be listened on.
 func listenError(key string, err error) *config.Error {
-	return &config.Error{Key: key, Message: "cannot be listened on; if another process has it, stop that or give another --" + key, Err: err}
+	return &config.Error{Key: key, Message: "cannot be listened on; if another process uses the address, stop it or choose another --" + key, Err: err}
 }
 
 // joinError names the setting with which a node does not fit into its cluster.

@@ -15,7 +15,7 @@ import (
 )
 
 // notifyHangup returns a channel of SIGHUPs, and what ends it. A node with
-// nothing to reload leaves the signal alone, which then ends the process.
+// nothing to reload leaves the signal to its program: a hangup ends a get, but not serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
 	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil {

@@ -93,7 +93,7 @@ func (m *machine) handleAttention() {
 }
 
 func (m *machine) expire() {
-	why := errcode.Errorf(errcode.Attention, "nobody attended to it in time")
+	why := errcode.Errorf(errcode.Attention, "the transfer was paused for a recoverable status and was not resumed in time")
 	if m.Err != nil {
 		why.Message += ": " + m.Err.Message
 		why.Status = m.Err.Status

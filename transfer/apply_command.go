@@ -28,9 +28,9 @@ func (m *machine) onStart() *errcode.Error {
 func (m *machine) onPause(ev Pause) *errcode.Error {
 	switch {
 	case m.Phase == PhaseIdle:
-		return m.conflict("pause", "it was not started yet")
+		return m.conflict("pause", "it has not been started")
 	case m.Phase == PhaseCompleting:
-		return m.conflict("pause", "its result is being published")
+		return m.conflict("pause", "its file is being finalized")
 	case m.Phase.Terminal():
 		return m.conflict("pause", "it has ended")
 	case m.interruptible() != nil:
@@ -86,7 +86,7 @@ func (m *machine) pause() {
 func (m *machine) onResume() *errcode.Error {
 	switch {
 	case m.Phase == PhaseIdle:
-		return m.conflict("resume", "it was not started yet")
+		return m.conflict("resume", "it has not been started")
 	case m.Phase.Terminal():
 		return m.conflict("resume", "it has ended; retry it if it failed")
 	case m.Phase != PhasePaused:
@@ -151,7 +151,7 @@ func (m *machine) onRetry() *errcode.Error {
 	case PhaseCompleted, PhaseCanceled:
 		return m.conflict("retry", "only a failed transfer can be retried")
 	case PhaseIdle:
-		return m.conflict("retry", "it was not started yet")
+		return m.conflict("retry", "it has not been started")
 	}
 	return nil
 }

@@ -39,15 +39,15 @@ type Fallback struct {
 // String explains the fallback to a user.
 func (f Fallback) String() string {
 	if f.Kind == FallbackDownload {
-		return "the content passes through the node, because the server does not copy it: " + f.Reason
+		return "the data passes through the node, because the server does not copy it: " + f.Reason
 	}
 	if f.Kind == FallbackWhole {
-		return "it is fetched with one plain request over one connection, because requests for ranges fail: " + f.Reason
+		return "the download uses a single request, because range requests fail: " + f.Reason
 	}
 	if f.Connections > 0 {
-		return fmt.Sprintf("it uses at most %d connections, because the server refused a further one: %s", f.Connections, f.Reason)
+		return fmt.Sprintf("the transfer uses at most %d connections, because the server refused more: %s", f.Connections, f.Reason)
 	}
-	return "it goes on with the connections that work, because the server refused a further one: " + f.Reason
+	return "the transfer continues with its open connections, because the server refused more: " + f.Reason
 }
 
 // maxResumeFailures is how many answers in a row may not fit the stored bytes before these are

@@ -156,9 +156,9 @@ func (m *machine) checkRandomAccess(ev *Opened) *errcode.Error {
 	case !m.Spec.RandomAccess:
 		return nil
 	case ev.Size < 0:
-		return errcode.Errorf(errcode.NoLength, "the server does not say how long the content is, which random access needs")
+		return errcode.Errorf(errcode.NoLength, "the server does not report the size of the file, which random access needs")
 	case !ev.Ranges:
-		return errcode.Errorf(errcode.NoRanges, "the server serves no ranges, which random access needs")
+		return errcode.Errorf(errcode.NoRanges, "the server does not support range requests, which random access needs")
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func (m *machine) onSameContent(ev Opened) {
 		}
 		m.fetchOrBegin()
 	case !m.askedWhole() && !m.hasFailedTooOften():
-		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "the server sends everything where a part was asked for"), m.Spec.Retries)
+		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file"), m.Spec.Retries)
 	default:
 		// The answer starts at byte 0.
 		m.dropGeneration()
@@ -203,9 +203,9 @@ func (m *machine) onOtherContent(ev Opened, wasPage bool) {
 	case (ev.Response.Page() && !wasPage || ev.Page == webpage.Warn && m.Gen.Warning == nil) && m.Gen.Ledger.Count() > 0:
 		m.onRefused(remote.PageError(ev.Response.StatusCode))
 	case mirror:
-		m.retryLater(errcode.Errorf(errcode.SourceChanged, "a mirror serves other content than the first source"), m.Spec.Retries)
+		m.retryLater(errcode.Errorf(errcode.SourceChanged, "a mirror serves a different file than the first source"), m.Spec.Retries)
 	case otherCopy && !replaced && !m.hasFailedTooOften():
-		m.retryLater(errcode.Errorf(errcode.OtherCopy, "the server names the same content differently than before"), m.Spec.Retries)
+		m.retryLater(errcode.Errorf(errcode.OtherCopy, "the server reports a different ETag for the same file"), m.Spec.Retries)
 	default:
 		m.onChanged(&ev)
 	}
@@ -216,9 +216,9 @@ func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	case m.Spec.Size < 0 || size < 0 || size == m.Spec.Size:
 		return nil
 	case size > m.Spec.Size:
-		return errcode.Errorf(errcode.SizeExceeded, "the source has %d bytes, %d were declared", size, m.Spec.Size)
+		return errcode.Errorf(errcode.SizeExceeded, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
 	default:
-		return errcode.Errorf(errcode.SizeShort, "the source has %d bytes, %d were declared", size, m.Spec.Size)
+		return errcode.Errorf(errcode.SizeShort, "the source has %d bytes, but %d were expected", size, m.Spec.Size)
 	}
 }
 
@@ -230,7 +230,7 @@ func (m *machine) onChanged(ev *Opened) {
 		m.Changes++
 	}
 	if m.Changes > maxChanges {
-		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "the source changed %d times while it was fetched", m.Changes))
+		m.end(PhaseFailed, errcode.Errorf(errcode.SourceChanged, "the source changed %d times during the download", m.Changes))
 		return
 	}
 	usable := ev != nil && ev.Offset == 0

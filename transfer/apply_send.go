@@ -45,7 +45,7 @@ func (m *machine) sendNext() {
 		return
 	}
 	if m.Session.Protocol == "" && m.Spec.Outgoing.Protocol != remote.ProtocolAuto {
-		m.choose(m.Spec.Outgoing.Protocol, "it was asked for")
+		m.choose(m.Spec.Outgoing.Protocol, "that protocol was requested")
 	}
 	s := &m.Session
 	if s.Protocol == remote.ProtocolS3 && s.PartSize == 0 {
@@ -104,7 +104,7 @@ func (m *machine) send(from int64) {
 func (m *machine) inDoubt() bool { return m.Session.Sent && !m.repeatable() }
 
 func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
-	e := errcode.Errorf(errcode.MaybeDuplicate, "nobody knows whether the server has carried out the request, and it must not be repeated")
+	e := errcode.Errorf(errcode.MaybeDuplicate, "the server may have processed the request, which is not safe to repeat")
 	if cause != nil {
 		e.Message += ": " + cause.Message
 		e.Status, e.Err = cause.Status, cause

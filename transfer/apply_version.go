@@ -46,6 +46,6 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 func (m *machine) warnIfShort(size, reported int64) {
 	if 0 <= size && size < reported && m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
 		m.Gen.Warning = errcode.Errorf(errcode.WrongSize,
-			"the server reported a size of %d bytes, but confirmed the end of the file after %d; declare a checksum to be sure", reported, size)
+			"the server reported a size of %d bytes, but confirmed the end of the file after %d; pass a checksum to verify the file", reported, size)
 	}
 }

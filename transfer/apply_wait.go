@@ -17,7 +17,7 @@ func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != 
 func (m *machine) interruptible() *errcode.Error {
 	switch {
 	case m.uploads() && m.running() && m.inDoubt():
-		return m.conflict("pause", "its request must not be made twice")
+		return m.conflict("pause", "its request is not safe to repeat")
 	case !m.uploads() && m.Spec.Method != "" && m.Spec.Method != "GET":
 		return m.conflict("pause", "only GET requests can be repeated")
 	}

@@ -45,7 +45,7 @@ func (m *machine) comparable(sum content.Checksum) bool {
 func (s *State) compare(ev Digested) *errcode.Error {
 	for _, want := range []content.Checksum{{Algorithm: "sha256", Digits: s.Spec.SHA256}, s.Spec.Declared} {
 		if found := ev.in(want.Algorithm); want.Digits != "" && found != want {
-			return errcode.Errorf(errcode.Mismatch, "the content has %s %s, %s was declared; nothing was %s", found.Algorithm, found.Digits, want.Digits, s.outcome())
+			return errcode.Errorf(errcode.Mismatch, "%s mismatch: expected %s, got %s, so nothing was %s", found.Algorithm, want.Digits, found.Digits, s.outcome())
 		}
 	}
 	if s.Gen.ServerChecksum.Algorithm == content.CRC64 {
@@ -68,9 +68,9 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 	if s.Spec.HasChecksum() || found == want {
 		return nil
 	}
-	return errcode.Errorf(errcode.Mismatch, "the content has %s %s, but the server says that it is %s; nothing was %s. "+
-		"Retry; if the server is wrong about it, declare the right checksum, which counts instead",
-		found.Algorithm, found.Digits, want.Digits, s.outcome())
+	return errcode.Errorf(errcode.Mismatch, "%s mismatch: the server reports %s, but the data has %s, so nothing was %s; "+
+		"retry, or if the server is wrong, pass the right checksum, which takes precedence",
+		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 
 // outcome names what a wrong digest prevents.
@@ -78,7 +78,7 @@ func (s *State) outcome() string {
 	if s.Spec.Direction == request.Upload {
 		return "sent"
 	}
-	return "published"
+	return "written to the destination"
 }
 
 // ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known:

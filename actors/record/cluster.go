@@ -29,7 +29,7 @@ func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error
 		return "", errcode.Errorf(errcode.StoreCorrupt, "the record %q is not readable", ClusterKey)
 	}
 	if c.Restoring {
-		return "", errcode.Errorf(errcode.StoreInvalid, "records are being put back into the state store; if no godwit state import runs, repeat it with --replace")
+		return "", errcode.Errorf(errcode.StoreInvalid, "a backup is being restored into the state store; if no godwit state import runs, repeat it with --replace")
 	}
 	if c.Shards != Shards {
 		return "", errcode.Errorf(errcode.StoreInvalid, "the state store has %d shards, this version works with %d", c.Shards, Shards)

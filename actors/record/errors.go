@@ -5,11 +5,12 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // NotFound is the error for a transfer that does not exist.
 func NotFound(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.NotFound, Op: "find transfer", Subject: id, Message: "there is no transfer with this id"}
+	return &errcode.Error{Code: errcode.NotFound, Op: "find transfer", Subject: id, Message: "there is no transfer with the ID " + namespace.Plain(id)}
 }
 
 // NotOwner is the error for a transfer that another node owns.
@@ -27,7 +28,7 @@ var ErrOutcomeUnknown = errors.New("outcome not known")
 func NotHere(id string) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrNotHere,
-		Message: "it is being handed to another node, or its node is starting or stopping; try again in a moment",
+		Message: "the transfer is moving to another node, or its node is starting or stopping; try again in a moment",
 	}
 }
 
@@ -42,7 +43,7 @@ func OwnedElsewhere(alone bool, id string) *errcode.Error {
 
 // OutcomeUnknown is the error for a request whose actor stopped before it was carried out.
 func OutcomeUnknown(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrOutcomeUnknown, Message: "the transfer was interrupted; whether the request was carried out is not known, read it again"}
+	return &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrOutcomeUnknown, Message: "the transfer was interrupted; the outcome of the request is unknown, so check the current state"}
 }
 
 // StaleETag is the error for a change with an old ETag.
@@ -52,7 +53,7 @@ func StaleETag(id string) *errcode.Error {
 
 // IDConflict is the error for a new transfer whose id is in use.
 func IDConflict(id string) *errcode.Error {
-	return &errcode.Error{Code: errcode.IDConflict, Op: "create transfer", Subject: id, Field: "id", Message: "there is another transfer with this id that asks for something else"}
+	return &errcode.Error{Code: errcode.IDConflict, Op: "create transfer", Subject: id, Field: "id", Message: "there is another transfer with this ID and different settings"}
 }
 
 // Quarantined is the error for an invalid record.

@@ -69,7 +69,7 @@ func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 
 // WarmSetNotFound returns the error for a name that no warm set has.
 func WarmSetNotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set of this name"}
+	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set named " + namespace.Plain(name)}
 }
 
 // OpenWarmSet decodes a warm set. Into receives the message, with the fields of later versions.

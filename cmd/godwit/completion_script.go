@@ -25,7 +25,7 @@ func newCompletionScript(a *cli.App) *cobra.Command {
 			case "fish":
 				return root.GenFishCompletion(a.Stdout, true)
 			}
-			return failure.Usagef("there is no script for %q; there are bash, zsh and fish", args[0])
+			return failure.Usagef("there is no script for %q; use bash, zsh or fish", args[0])
 		},
 	}
 }

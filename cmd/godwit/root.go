@@ -1,17 +1,13 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/create"
 	"godwit/cmd/godwit/demo"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/help"
 	"godwit/cmd/godwit/nodes"
 	"godwit/cmd/godwit/option"
@@ -59,13 +55,7 @@ interruption or a crash, run the same command again to resume.`,
 	root.SetIn(a.Stdin)
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		message := flagErrorText(err)
-		if invalid := (*pflag.InvalidValueError)(nil); cmd.Name() == "get" && errors.As(err, &invalid) && invalid.GetFlag().Name == "output" {
-			message += "; a name for the file goes behind the URL, or after -O"
-		}
-		return failure.Usagef("%s; see '%s --help'", message, cmd.CommandPath())
-	})
+	root.SetFlagErrorFunc(cli.FlagError)
 	// To define the flags of all commands takes 3 ms.
 	switch {
 	case len(a.Args) > 0 && a.Args[0] == "get":
@@ -91,14 +81,4 @@ interruption or a crash, run the same command again to resume.`,
 		newVersion(a), newCompletionScript(a),
 	)
 	return root
-}
-
-// flagErrorText describes an invalid command line for users.
-func flagErrorText(err error) string {
-	var invalid *pflag.InvalidValueError
-	var number *strconv.NumError
-	if errors.As(err, &invalid) && errors.As(err, &number) {
-		return fmt.Sprintf("--%s: %s", invalid.GetFlag().Name, option.ErrorText(number))
-	}
-	return err.Error()
 }

@@ -126,7 +126,7 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 	}
 	sums, conflict := content.Checksums{}.Add(best...)
 	if conflict != nil {
-		return nil, errcode.Errorf(errcode.Checksum, "the file of checksums has different ones for %q; give the right one with --checksum", path.Base(wanted))
+		return nil, errcode.Errorf(errcode.Checksum, "the checksum file has conflicting entries for %q; pass the right checksum with --checksum", path.Base(wanted))
 	}
 	return sums, nil
 }

@@ -223,7 +223,7 @@ func isOption(text string) bool {
 // option applies an option in the syntax of aria2 to the last entry.
 func (p *lineParser) option(text string) error {
 	if len(p.Entries) == 0 {
-		return errors.New("an option stands before the first URL")
+		return errors.New("an option comes before the first URL")
 	}
 	e := &p.Entries[len(p.Entries)-1]
 	key, value, found := strings.Cut(text, "=")

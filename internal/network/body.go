@@ -124,7 +124,7 @@ func (b *body) explain(err error) error {
 	case errors.Is(err, io.EOF) && b.left <= 0:
 		return io.EOF
 	case b.left > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
-		e := errcode.Errorf(errcode.Reset, "the answer ended %d bytes early", b.left)
+		e := errcode.Errorf(errcode.Reset, "the response ended %d bytes early", b.left)
 		e.Op, e.Subject = "read", b.host
 		return e
 	}

@@ -2,10 +2,12 @@ package network
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io"
 	"net"
+	"net/http"
 	"net/url"
 	"strings"
 	"syscall"
@@ -61,17 +63,19 @@ func (f failure) classify() *errcode.Error {
 	peer := f.peer()
 	switch {
 	case isTimeout(f.err):
-		return fail(errcode.Timeout, peer+" took too long")
+		return fail(errcode.Timeout, peer+" timed out")
+	case isPlainHTTP(f.err):
+		return fail(errcode.TLSHandshake, peer+" responds with plain HTTP, not TLS; use http://")
 	case f.handshake:
-		return fail(errcode.TLSHandshake, "no secure connection could be agreed on")
+		return fail(errcode.TLSHandshake, "the TLS handshake with "+peer+" failed")
 	case isOffline(f.err):
-		return fail(errcode.Offline, "there is no way to the network of "+peer)
+		return fail(errcode.Offline, "there is no route to "+peer)
 	case isConnect(f.err):
 		return fail(errcode.Connect, peer+" cannot be reached")
 	case violation(f.err) != "":
 		return fail(errcode.Protocol, "the response of "+peer+" is invalid: "+violation(f.err))
 	}
-	return fail(errcode.Reset, "the connection broke")
+	return fail(errcode.Reset, "the connection to "+peer+" was lost")
 }
 
 // peer names who the failure is about: the proxy until a connection to it is open.
@@ -87,11 +91,11 @@ func (f failure) peer() string {
 func canceled(cause error, peer string) *errcode.Error {
 	switch {
 	case errors.Is(cause, ErrStall):
-		return &errcode.Error{Code: errcode.Stall, Message: peer + " sends nothing any more", Err: cause}
+		return &errcode.Error{Code: errcode.Stall, Message: peer + " has stopped sending data", Err: cause}
 	case errors.Is(cause, ErrNoAnswer):
-		return &errcode.Error{Code: errcode.Timeout, Message: peer + " did not begin its answer in time; --first-byte-timeout gives it more", Err: cause}
+		return &errcode.Error{Code: errcode.Timeout, Message: peer + " did not respond in time; raise --first-byte-timeout", Err: cause}
 	case errors.Is(cause, context.DeadlineExceeded):
-		return &errcode.Error{Code: errcode.Timeout, Message: "the time for this was over", Err: cause}
+		return &errcode.Error{Code: errcode.Timeout, Message: "the request timed out", Err: cause}
 	}
 	return &errcode.Error{Code: errcode.Reset, Message: "it was canceled", Err: cause}
 }
@@ -101,9 +105,9 @@ func nameError(err *net.DNSError) *errcode.Error {
 		return &errcode.Error{Code: errcode.DNS, Message: "there is no host named " + err.Name, Err: err}
 	}
 	if unreachableText(err.Err) {
-		return &errcode.Error{Code: errcode.Offline, Message: "there is no way to the resolver of names", Err: err}
+		return &errcode.Error{Code: errcode.Offline, Message: "there is no route to the DNS resolver", Err: err}
 	}
-	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the name " + err.Name + " could not be looked up", Err: err}
+	return &errcode.Error{Code: errcode.DNSTemporary, Message: "the DNS lookup of " + err.Name + " failed", Err: err}
 }
 
 // certificateError describes why the certificate of a peer was refused, nil for any other error.
@@ -122,13 +126,19 @@ func certificateError(err error, peer string) *errcode.Error {
 	case errors.As(err, &host):
 		message = peer + "'s certificate is for another host"
 	case errors.As(err, &authority):
-		message = peer + "'s certificate is signed by an unknown authority"
+		message = peer + "'s certificate is signed by an unknown CA"
 	case errors.As(err, &roots):
-		message = "this machine has no certificate authorities"
+		message = "this machine has no CA certificates"
 	default:
 		return nil
 	}
 	return &errcode.Error{Code: errcode.TLSVerify, Message: message}
+}
+
+// isPlainHTTP reports whether a server has replied to a TLS handshake with an HTTP response.
+func isPlainHTTP(err error) bool {
+	header, ok := errors.AsType[tls.RecordHeaderError](err)
+	return ok && string(header.RecordHeader[:]) == "HTTP/" || errors.Is(err, http.ErrSchemeMismatch)
 }
 
 func isTimeout(err error) bool {

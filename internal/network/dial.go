@@ -23,7 +23,7 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
-		return nil, errcode.Errorf(errcode.URLHost, "the URL's port is no port")
+		return nil, errcode.Errorf(errcode.URLHost, "the URL has an invalid port")
 	}
 	addrs, err := d.resolve(ctx, host)
 	if err != nil {

@@ -99,7 +99,7 @@ func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	}
 	u, err := url.Parse(raw)
 	if err != nil || u.Hostname() == "" {
-		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode what a URL cannot hold")
+		return nil, badNetwork("the proxy is not written [http://][NAME:PASSWORD@]HOST:PORT; percent-encode special characters")
 	}
 	switch u.Scheme {
 	case "http", "https":

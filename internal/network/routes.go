@@ -112,14 +112,14 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 			pool = roots.Clone()
 		}
 		if !pool.AppendCertsFromPEM([]byte(r.authorities)) {
-			return nil, badNetwork("the authorities hold no certificate in PEM form")
+			return nil, badNetwork("the CA file contains no PEM certificate")
 		}
 		config.RootCAs = pool
 	}
 	if r.certificate+r.key != "" {
 		pair, err := tls.X509KeyPair([]byte(r.certificate), []byte(r.key))
 		if err != nil {
-			return nil, badNetwork("the client certificate and its key do not go together, or are not in PEM form")
+			return nil, badNetwork("the client certificate and its key do not match, or are not in PEM format")
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

@@ -63,7 +63,7 @@ func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, er
 func badResolution(u *url.URL, status int, why string) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.WebhookStatus, Op: "resolve", Subject: u.Host, Status: status,
-		Message: "the resolver's answer is not acceptable: " + why,
+		Message: "the resolver's response is invalid: " + why,
 	}
 }
 
@@ -80,7 +80,7 @@ func parseResolution(body []byte) (Resolution, *errcode.Error) {
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.DisallowUnknownFields()
 	if dec.Decode(&in) != nil {
-		return Resolution{}, errcode.Errorf(errcode.JSON, "it is no JSON object of url and headers")
+		return Resolution{}, errcode.Errorf(errcode.JSON, "it is not a JSON object with url and headers")
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
 		return Resolution{}, errcode.Errorf(errcode.JSON, "something follows its JSON object")

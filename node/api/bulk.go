@@ -49,9 +49,9 @@ func (s *service) job(ctx context.Context, req *pb.BulkTransfersRequest) (job bu
 	job, known := bulkActions[req.GetAction()]
 	switch {
 	case !known:
-		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "say what is to be done"}
+		return job, &errcode.Error{Code: errcode.Enum, Field: "action", Message: "the action is missing"}
 	case (req.GetFilter() == nil) == (len(req.GetIds()) == 0):
-		return job, &errcode.Error{Code: errcode.Filter, Field: "filter", Message: "say which transfers: either a filter, of which {} is all, or ids"}
+		return job, &errcode.Error{Code: errcode.Filter, Field: "filter", Message: "select transfers either by ids or by a filter; the filter {} selects all"}
 	case req.GetReason() != "" && req.GetAction() != pb.BulkTransfersRequest_CANCEL:
 		return job, &errcode.Error{Code: errcode.Field, Field: "reason", Message: "only a cancel has a reason"}
 	case req.GetAction() == pb.BulkTransfersRequest_CANCEL:

@@ -90,7 +90,7 @@ func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, e
 		}
 	}
 	return actors.NodeStatus{}, &errcode.Error{
-		Code: errcode.NodeNotFound, Op: "find node", Subject: name, Message: "no node has this name",
+		Code: errcode.NodeNotFound, Op: "find node", Subject: name, Message: "there is no node named " + name,
 	}
 }
 

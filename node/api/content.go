@@ -62,7 +62,7 @@ func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *h
 			return // nobody is there any more
 		}
 		_ = s.failure(ctx, "content", err) // logs it
-		known = errcode.Errorf(errcode.Internal, "see the log of the node")
+		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
 	status := known.Code.Info().HTTP
 	if known.Code == errcode.NoResult {

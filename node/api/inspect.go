@@ -21,7 +21,7 @@ const maxInspected = 4 << 20
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
 	read := req.Msg.GetReadBytes()
 	if read < 0 || read > maxInspected {
-		return nil, &errcode.Error{Code: errcode.SizeInvalid, Field: "readBytes", Message: "it is 0 to 4 MiB"}
+		return nil, &errcode.Error{Code: errcode.SizeInvalid, Field: "readBytes", Message: "the number of bytes to read must be 0 to 4 MiB"}
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())
 	if asked != nil {

@@ -88,5 +88,5 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 // recovered answers for a handler that panicked.
 func (s *service) recovered(_ context.Context, spec connect.Spec, _ http.Header, reason any) error {
 	panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
-	return errcode.Errorf(errcode.Internal, "see the log of the node")
+	return errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 }

@@ -80,7 +80,7 @@ func (s *service) signed(content, next http.Handler) http.Handler {
 		valid := err == nil && namespace.CheckName(ns) == nil &&
 			hmac.Equal([]byte(query.Get("signature")), []byte(s.signature(id, snap.State.Created, expires)))
 		if !valid || time.Now().Unix() >= until {
-			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is not valid, or not any more: make a new one"))
+			gate.Refuse(w, r, http.StatusForbidden, errcode.Errorf(errcode.Auth, "this link is invalid or has expired; create a new link"))
 			return
 		}
 		content.ServeHTTP(w, r.WithContext(caller.WithNamespace(r.Context(), ns)))

@@ -101,9 +101,9 @@ func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *e
 	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]
 	switch {
 	case !known || name == "" && descending:
-		return by, false, &errcode.Error{Code: errcode.Filter, Field: "orderBy", Message: `must be create_time, finish_time, size or id, with " desc" behind it for the reverse`}
+		return by, false, &errcode.Error{Code: errcode.Filter, Field: "orderBy", Message: `must be create_time, finish_time, size or id, followed by " desc" for the reverse order`}
 	case req.GetNewestFirst() && name != "":
-		return by, false, &errcode.Error{Code: errcode.Filter, Field: "newestFirst", Message: `does not go with orderBy; say "create_time desc" there`}
+		return by, false, &errcode.Error{Code: errcode.Filter, Field: "newestFirst", Message: `cannot be combined with orderBy; use orderBy "create_time desc"`}
 	}
 	return by, descending || req.GetNewestFirst(), nil
 }

@@ -107,7 +107,7 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 func badToken() *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.PageToken, Field: "pageToken",
-		Message: "the token does not belong to this list; begin again without one",
+		Message: "the page token does not belong to this list; start again without a token",
 	}
 }
 

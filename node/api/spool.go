@@ -78,5 +78,5 @@ func broken(err error) error {
 	case connect.CodeOf(err) == connect.CodeResourceExhausted:
 		return errcode.Errorf(errcode.TooLarge, "a message has at most %d bytes", gate.MaxRequest)
 	}
-	return &errcode.Error{Code: errcode.JSON, Message: "the body broke off, or did not go on in time", Err: err}
+	return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
 }

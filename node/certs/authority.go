@@ -62,7 +62,7 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 }
 
 // ErrAuthority is wrapped by the errors for an authority that cannot be used.
-var ErrAuthority = errors.New("the authority cannot be used")
+var ErrAuthority = errors.New("the CA cannot be used")
 
 // loadAuthority reads the authority of a folder.
 func loadAuthority(dir string) (*authority, error) {
@@ -91,9 +91,9 @@ func readAuthority(dir string) (*authority, error) {
 	key, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 	switch {
 	case !pair.Leaf.IsCA:
-		return nil, fmt.Errorf("read %s: it is no authority's certificate", certPath)
+		return nil, fmt.Errorf("read %s: not a CA certificate", certPath)
 	case !ok:
-		return nil, fmt.Errorf("read %s: it is no key on an elliptic curve", keyPath)
+		return nil, fmt.Errorf("read %s: not an elliptic curve key", keyPath)
 	}
 	return &authority{cert: pair.Leaf, certPEM: certPEM, key: key}, nil
 }

@@ -82,8 +82,8 @@ func Init(dir string) (Bundle, error) {
 		return Bundle{}, err
 	}
 	files := []content{
-		{File{AuthorityCert, "certificate of the authority"}, publicMode, a.certPEM},
-		{File{authorityKey, "key of the authority: keep it off the nodes"}, privateMode, key},
+		{File{AuthorityCert, "CA certificate"}, publicMode, a.certPEM},
+		{File{authorityKey, "CA key: keep it off the nodes"}, privateMode, key},
 		{File{GossipKey, "key that nodes encrypt gossip with"}, privateMode, sharedKey()},
 		{File{SecretsKey, "key that seals secrets in records: keep a copy elsewhere"}, privateMode, sharedKey()},
 		{File{Token, "token of the API"}, privateMode, []byte(rand.Text() + "\n")},
@@ -182,7 +182,7 @@ func issue(dir string, subject subject, files []content, copies ...string) (Bund
 	if files[0].data, files[1].data, until, err = a.sign(subject, time.Now()); err != nil {
 		return Bundle{}, err
 	}
-	files = append(files, content{File{AuthorityCert, "certificate of the authority"}, publicMode, a.certPEM})
+	files = append(files, content{File{AuthorityCert, "CA certificate"}, publicMode, a.certPEM})
 	for _, name := range copies {
 		data, err := readShared(dir, name)
 		if err != nil {

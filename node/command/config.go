@@ -130,9 +130,9 @@ func checkProgram(path string) (os.FileInfo, *ConfigError) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, &ConfigError{Key: "argv", Message: "the program cannot be looked at", Err: err}
+		return nil, &ConfigError{Key: "argv", Message: "the program cannot be accessed", Err: err}
 	case !info.Mode().IsRegular():
-		return nil, &ConfigError{Key: "argv", Message: "the program is no regular file"}
+		return nil, &ConfigError{Key: "argv", Message: "the program is not a regular file"}
 	case info.Mode()&0o111 == 0:
 		return nil, &ConfigError{Key: "argv", Message: "the program is not executable"}
 	case info.Mode()&0o002 != 0:

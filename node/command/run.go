@@ -68,7 +68,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	cmd := p.command(req, &out)
 	cmd.WaitDelay = r.grace // for processes outside of the group that hold its output
 	if err := cmd.Start(); err != nil {
-		e := failure(errcode.ExecFailed, req.Name, "it could not be started")
+		e := failure(errcode.ExecFailed, req.Name, "the command could not be started")
 		e.Err = err
 		return Result{Err: e}
 	}
@@ -83,7 +83,7 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 	case ctx.Err() != nil:
 		res.Err = canceled(req.Name, ctx.Err())
 	default:
-		res.Err = failure(errcode.ExecTimeout, req.Name, "it was ended after "+p.timeout.String())
+		res.Err = failure(errcode.ExecTimeout, req.Name, "the command was killed after "+p.timeout.String())
 	}
 	return res
 }
@@ -132,17 +132,17 @@ func (r *Result) setExit(name string, state any) {
 	case ok && status.Exited():
 		r.Exit, r.HasExit = status.ExitStatus(), true
 		if r.Exit != 0 {
-			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("it ended with exit code %d", r.Exit))
+			r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command exited with code %d", r.Exit))
 		}
 	case ok && status.Signaled():
-		r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("it was ended by signal %d", status.Signal()))
+		r.Err = failure(errcode.ExecFailed, name, fmt.Sprintf("the command was killed by signal %d", status.Signal()))
 	default:
-		r.Err = failure(errcode.ExecFailed, name, "nobody knows how it ended")
+		r.Err = failure(errcode.ExecFailed, name, "the outcome of the command is unknown")
 	}
 }
 
 func canceled(name string, cause error) *errcode.Error {
-	e := failure(errcode.ExecFailed, name, "it was ended because its node stops")
+	e := failure(errcode.ExecFailed, name, "the command was killed because its node is stopping")
 	e.Err = cause
 	return e
 }

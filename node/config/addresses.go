@@ -45,12 +45,12 @@ func (c *Config) checkExposure() error {
 	switch {
 	case c.Insecure:
 	case !IsLoopback(c.GossipAddr) && c.GossipKeyFile == "":
-		return Errorf("gossip-addr", "others can reach %s: give gossip-key-file, or say insecure", c.GossipAddr)
+		return Errorf("gossip-addr", "others can reach %s: give gossip-key-file, or set insecure", c.GossipAddr)
 	case !IsLoopback(c.RemoteAddr) && c.TLSCA == "":
-		return Errorf("remote-addr", "others can reach %s: give tls-cert, tls-key and tls-ca, or say insecure", c.RemoteAddr)
+		return Errorf("remote-addr", "others can reach %s: give tls-cert, tls-key and tls-ca, or set insecure", c.RemoteAddr)
 	}
 	if !c.Insecure && !safe && !IsLoopback(c.APIAddr) {
-		return Errorf("api-addr", "others can reach %s: give api-token-file, tls-cert and tls-key, or say insecure", c.APIAddr)
+		return Errorf("api-addr", "others can reach %s: give api-token-file, tls-cert and tls-key, or set insecure", c.APIAddr)
 	}
 	return nil
 }

@@ -292,7 +292,7 @@ func (c *Config) checkRoots() error {
 		case err != nil:
 			return &Error{Key: "file-root", Message: "cannot be used", Err: err}
 		case !info.IsDir():
-			return Errorf("file-root", "%s is no folder", root)
+			return Errorf("file-root", "%s is not a folder", root)
 		}
 	}
 	return nil

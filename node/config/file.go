@@ -143,7 +143,7 @@ func readText(key string, value *yaml.Node, field reflect.Value) bool {
 	case *ByteSize:
 		*to, err = ParseByteSize(value.Value)
 	case *time.Duration:
-		*to, err = time.ParseDuration(value.Value)
+		*to, err = ParseDuration(value.Value)
 	case *int:
 		*to, err = strconv.Atoi(value.Value)
 	case *bool:
@@ -180,7 +180,7 @@ func expected(field reflect.Value) string {
 	case ByteSize:
 		return strings.TrimPrefix(content.ErrSize.Error(), "must be ")
 	case time.Duration:
-		return "a duration such as 500ms or 72h"
+		return "a duration such as 500ms, 72h or 7d"
 	case int:
 		return "a whole number"
 	case bool:

@@ -92,7 +92,7 @@ func (l *Link) read(key, name string) (*link.Link, error) {
 	}
 	if l.Timezone != "" {
 		if out.Location, err = time.LoadLocation(l.Timezone); err != nil {
-			return nil, Errorf(key+".timezone", "%q is no time zone: write one such as Europe/Berlin or UTC", l.Timezone)
+			return nil, Errorf(key+".timezone", "%q is not a time zone; write, for example, Europe/Berlin or UTC", l.Timezone)
 		}
 	}
 	switch out.Class {
@@ -129,7 +129,7 @@ func (b *Budget) read(key string) (link.Budget, error) {
 	percent, err := strconv.Atoi(strings.TrimSuffix(b.Reserve, "%"))
 	switch {
 	case b.Bytes <= 0:
-		return out, Errorf(key+".bytes", "is needed: how much may be moved, such as 500G")
+		return out, Errorf(key+".bytes", "is required: the size of the budget, such as 500G")
 	case out.Period != link.Day && out.Period != link.Month:
 		return out, Errorf(key+".every", "use day or month")
 	case b.From < 0 || b.From > 31 || b.From > 0 && out.Period == link.Day:

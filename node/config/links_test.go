@@ -50,7 +50,7 @@ func TestBadLinksAreRefused(t *testing.T) {
 		"limit-rate: 8:00,512":                                     `limit-rate: the rate "512" has no unit`,
 		"links: {lte: {rate: fast}}":                               "links.lte.rate",
 		"links: {lte: {timetable: '25:00,1M'}}":                    "links.lte.timetable",
-		"links: {lte: {timezone: Berlin}}":                         "write one such as Europe/Berlin",
+		"links: {lte: {timezone: Berlin}}":                         "for example, Europe/Berlin",
 		"links: {lte: {class: cheap}}":                             "links.lte.class",
 		"links: {lte: {hosts: ['https://a.example']}}":             "without a port",
 		"links: {lte: {}, dsl: {}}":                                "links.lte.hosts: the link dsl is for the same hosts",

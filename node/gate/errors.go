@@ -1,15 +1,18 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"connectrpc.com/connect"
 
 	"godwit/node/audit"
 	"godwit/node/translate"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // Failure turns any error of the engine into what the client sees, and returns
@@ -24,13 +27,22 @@ func Failure(err error) (*connect.Error, int) {
 	case errors.Is(err, context.Canceled):
 		return connect.NewError(connect.CodeCanceled, errors.New("the call was canceled")), 0
 	default:
-		known = errcode.Errorf(errcode.Internal, "see the log of the node")
+		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
-	out := connect.NewError(connectCode(known.Code), errors.New(known.Error()))
+	out := connect.NewError(connectCode(known.Code), errors.New(withSubject(known)))
 	if detail, detailErr := connect.NewErrorDetail(translate.ErrorMessage(known)); detailErr == nil {
 		out.AddDetail(detail)
 	}
 	return out, known.Code.Info().HTTP
+}
+
+// withSubject returns the text of an error after the field or the object that it concerns, unless the
+// message names that.
+func withSubject(e *errcode.Error) string {
+	if subject := cmp.Or(e.Field, namespace.Plain(e.Subject)); !strings.Contains(e.Text(), subject) {
+		return subject + ": " + e.Text()
+	}
+	return e.Text()
 }
 
 // connectCode is the Connect code for a stable code, by its HTTP status.

@@ -76,7 +76,7 @@ func RequireCertificate(required bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 			Refuse(w, r, http.StatusUnauthorized,
-				errcode.Errorf(errcode.Auth, "show a certificate of the authority that this node trusts"))
+				errcode.Errorf(errcode.Auth, "the node requires a client certificate from its CA"))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -136,7 +136,7 @@ func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.E
 	case errors.As(err, &tooLarge):
 		return errcode.Errorf(errcode.TooLarge, "a request has at most %d bytes", MaxRequest)
 	case err != nil:
-		return &errcode.Error{Code: errcode.JSON, Message: "the body broke off, or did not end in time", Err: err}
+		return &errcode.Error{Code: errcode.JSON, Message: "the request body was cut off or timed out", Err: err}
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	message := body

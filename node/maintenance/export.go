@@ -76,7 +76,7 @@ func readCluster(ctx context.Context, records storage.RecordStore) (storage.Reco
 	}
 	cluster := m.(*recordpb.Cluster)
 	if cluster.GetRestoring() {
-		return rec, nil, fmt.Errorf("%w: records are being put back into it, or that was interrupted", ErrNoStore)
+		return rec, nil, fmt.Errorf("%w: a restore is in progress or was interrupted", ErrNoStore)
 	}
 	return rec, cluster, nil
 }

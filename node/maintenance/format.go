@@ -61,7 +61,7 @@ type Summary struct {
 }
 
 // ErrCopy is wrapped by the errors for a file that is no complete copy.
-var ErrCopy = errors.New("the file is no whole copy of a state store")
+var ErrCopy = errors.New("the file is not a complete backup of a state store")
 
 // sum is the running checksum of a copy.
 type sum struct{ hash.Hash }
@@ -183,7 +183,7 @@ func (s *Summary) end(archive *tar.Reader, text []byte, found Trailer) error {
 		return invalidCopy("its records are not those that were written: %d with checksum %s, not %d with %s", found.Records, found.SHA256, s.Records, s.SHA256)
 	}
 	if _, err := archive.Next(); !errors.Is(err, io.EOF) {
-		return invalidCopy("it goes on behind its trailer")
+		return invalidCopy("it has data after its trailer")
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 		return err
 	}
 	if claims.unreadable > 0 && c.Repair {
-		c.addFinding(SeverityWarning, shardsPrefix, "nothing is deleted: %d records of transfers cannot be read, and nobody knows what they name", claims.unreadable)
+		c.addFinding(SeverityWarning, shardsPrefix, "nothing is deleted: %d records of transfers cannot be read, so the files that they use are unknown", claims.unreadable)
 	}
 	for _, s := range candidates {
 		why, deletable := c.explain(s, claims)

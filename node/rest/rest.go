@@ -81,7 +81,7 @@ func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")
 		gate.Refuse(w, r, http.StatusMethodNotAllowed, errcode.Errorf(errcode.Path,
-			"below /v1 things are only read; to change them POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
+			"the routes below /v1 are read-only; to make changes, POST to a method such as /godwit.v1.TransferService/CreateTransfer, see /openapi.yaml"))
 		return
 	}
 	paths := make([]string, len(routes))

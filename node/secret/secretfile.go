@@ -34,7 +34,7 @@ func Check(path string, forbidden os.FileMode) error {
 
 func checkPermissions(path string, info os.FileInfo, forbidden os.FileMode) error {
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no regular file", path)
+		return fmt.Errorf("%s is not a regular file", path)
 	}
 	if mode := info.Mode().Perm(); mode&forbiddenBits(forbidden, ownedByRoot(info), os.Getuid()) != 0 {
 		return fmt.Errorf("%w: %s has mode %04o, use chmod 600", errPermissions, path, mode)

@@ -74,7 +74,7 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 		if n.Commands == nil || !n.Commands(m.GetExec()) {
 			return nil, "", &errcode.Error{
 				Code: errcode.Command, Field: "completionGroup.exec",
-				Message: "this node's configuration names no such command",
+				Message: "the node's configuration has no such command",
 			}
 		}
 		spec = task.Spec{Kind: task.Exec, Command: m.GetExec()}

@@ -63,15 +63,15 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	switch {
 	case !Named(m.GetWhere()):
 		return move, &errcode.Error{
-			Code: errcode.Enum, Field: "where", Message: "it is FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
+			Code: errcode.Enum, Field: "where", Message: "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE",
 		}
 	case move.Where != group.Before && move.Where != group.After:
 		if move.Other != "" {
-			return move, &errcode.Error{Code: errcode.Field, Field: "other", Message: "it belongs to BEFORE and AFTER"}
+			return move, &errcode.Error{Code: errcode.Field, Field: "other", Message: "another member can be named only with BEFORE and AFTER"}
 		}
 		return move, nil
 	case move.Other == move.ID:
-		return move, &errcode.Error{Code: errcode.Members, Field: "other", Message: "a member has no place beside itself"}
+		return move, &errcode.Error{Code: errcode.Members, Field: "other", Message: "a member cannot be moved before or after itself"}
 	}
 	e := request.CheckID(move.Other)
 	if e != nil {

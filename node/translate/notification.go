@@ -30,7 +30,7 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 		if channel := m.GetChannel(); channel != logChannel && (n.Channels == nil || !n.Channels(channel)) {
 			return nil, &errcode.Error{
 				Code: errcode.Channel, Field: path + ".channel",
-				Message: "this node's configuration names no such channel; log is always there",
+				Message: "the node's configuration has no such channel; the channel log always exists",
 			}
 		}
 		ttl, e := toDuration(m.GetTtl(), path+".ttl")
@@ -63,7 +63,7 @@ func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.E
 	}
 	d := m.AsDuration()
 	if m.CheckValid() != nil || durationpb.New(d).GetSeconds() != m.GetSeconds() {
-		return 0, &errcode.Error{Code: errcode.Duration, Field: field, Message: "it is longer than any that can be meant"}
+		return 0, &errcode.Error{Code: errcode.Duration, Field: field, Message: "the duration is too long"}
 	}
 	return d, nil
 }

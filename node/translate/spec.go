@@ -90,9 +90,9 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	case m.GetChecksums().GetCrc64Nvme() != "":
 		return unsupported("checksums.crc64nvme", "a SHA-256, SHA-512, SHA-384, SHA-1 or MD5 can be declared")
 	case declaredTwice(m.GetChecksums()):
-		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "declare the strongest of SHA-512, SHA-384, SHA-1 and MD5 only"}
+		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "pass only one of SHA-512, SHA-384, SHA-1 and MD5"}
 	case ofTasksOnly(m.GetResolver()):
-		return unsupported("resolver", "of a resolver only url and secret can be given")
+		return unsupported("resolver", "a resolver has only the fields url and secret")
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
 		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.digest", Message: "the only digest is sha256"}
 	}

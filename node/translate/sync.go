@@ -126,7 +126,7 @@ func (n Names) readSyncEnd(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
 		return e
 	case m.GetExec() == "":
 	case n.Commands == nil || !n.Commands(m.GetExec()):
-		return errcode.Invalid(errcode.Command, "sync.exec", "this node's configuration names no such command")
+		return errcode.Invalid(errcode.Command, "sync.exec", "the node's configuration has no such command")
 	default:
 		spec.Task = &task.Spec{Kind: task.Exec, Command: m.GetExec()}
 	}

@@ -168,7 +168,7 @@ func SyncReasons(s *tree.State, run *tree.Run) []string {
 		add(true, "Run %d %s.", run.Number, runActivity(run))
 		add(run.Reason != "", "Reason: %s.", run.Reason)
 		if run.Err != nil {
-			add(true, "Error: %s [%s]. %s", run.Err.Message, run.Err.Code, run.Err.Code.Info().Advice)
+			add(true, "%s", strings.TrimSpace("Error: "+run.Err.Text()+". "+run.Err.Code.AdviceFor(run.Err.Message)))
 		}
 		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
 	}

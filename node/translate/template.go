@@ -31,7 +31,7 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	case joins == group || strings.Contains(joins, "{group}"):
 		return nil, &errcode.Error{
 			Code: errcode.Members, Field: templateParent + "completionGroup",
-			Message: "a group that waits for what it starts never ends",
+			Message: "a group cannot wait for the transfers that it starts",
 		}
 	}
 	spec, e := ToSpec(m)

@@ -21,7 +21,7 @@ func expressibleUpload(m *pb.Transfer) *errcode.Error {
 		return nil
 	}
 	if directionOf(m) != request.Upload {
-		return unsupported("upload", "it belongs to transfers whose direction is UPLOAD")
+		return unsupported("upload", "upload options apply only to transfers with the direction UPLOAD")
 	}
 	for _, part := range m.GetUpload().GetForm().GetParts() {
 		if err := refuseOutputOnly(part, "transfer.upload.form.parts", "source_time"); err != nil {

@@ -3,6 +3,8 @@ package backend
 import (
 	"context"
 	"errors"
+	"path"
+	"syscall"
 
 	"godwit/storage"
 	"godwit/transfer/errcode"
@@ -10,7 +12,7 @@ import (
 
 // StoreError converts an error of a store.
 func StoreError(err error) *errcode.Error {
-	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "the store does not answer"}
+	e := &errcode.Error{Code: errcode.StoreUnavailable, Err: err, Message: "the store does not respond"}
 	var se *storage.Error
 	if !errors.As(err, &se) {
 		if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
@@ -22,23 +24,23 @@ func StoreError(err error) *errcode.Error {
 		return refusal // of a remote or of the egress rules
 	}
 	e.Op, e.Subject = se.Op, se.Name
-	e.Message = se.Error()
+	e.Message = storeMessage(se)
 	switch se.Kind {
 	case storage.ErrDenied:
 		e.Code = errcode.StoreDenied
 	case storage.ErrFull:
-		e.Code, e.Message = errcode.StoreFull, "there is no space left where "+se.Name+" is to be stored"
+		e.Code, e.Message = errcode.StoreFull, "no space left for "+se.Name
 	case storage.ErrGone:
 		e.Message = "the data folder, which holds all records, was removed while it was in use"
 	case storage.ErrNotFolder:
-		e.Code, e.Message = errcode.PathInvalid, "a part of this path is not a folder"
+		e.Code, e.Message = errcode.PathInvalid, "a component of "+se.Name+" is not a folder"
 	case storage.ErrInvalid, storage.ErrUnsupported, storage.ErrNotFound:
 		e.Code = errcode.StoreInvalid
 		switch {
 		case errors.Is(err, storage.ErrOutside):
-			e.Code, e.Message = errcode.PathDenied, "a link on this path leads out of the folders that may be used: name the real path"
+			e.Code, e.Message = errcode.PathDenied, "a symbolic link in "+se.Name+" leads outside the allowed folders; use the real path"
 		case errors.Is(err, storage.ErrNotFile):
-			e.Code, e.Message = errcode.PathInvalid, "what is at this path is no regular file, but a folder, a symbolic link, a pipe or a device"
+			e.Code, e.Message = errcode.PathInvalid, se.Name+" is not a regular file, but a folder, a symbolic link, a pipe or a device"
 		}
 	case storage.ErrExists:
 		e.Code = errcode.DestExists
@@ -48,6 +50,21 @@ func StoreError(err error) *errcode.Error {
 		e.Code = errcode.UploadLost
 	}
 	return e
+}
+
+// storeMessage describes an error of a store without the internal name of the operation, and a system
+// error without the system call and its temporary file.
+func storeMessage(e *storage.Error) string {
+	if errno, ok := errors.AsType[syscall.Errno](e.Err); ok && path.IsAbs(e.Name) {
+		return e.Name + ": " + errno.Error()
+	}
+	if e.Err == nil {
+		return e.Name + ": " + e.Kind.Error()
+	}
+	if e.Kind == storage.ErrInvalid {
+		return e.Name + ": " + e.Err.Error()
+	}
+	return e.Name + ": " + e.Kind.Error() + ": " + e.Err.Error()
 }
 
 // IsFolder returns the error for reading a folder as a file.

@@ -22,9 +22,9 @@ func CheckVersion(want, got content.Validator) *errcode.Error {
 		if want.OtherResource(got) {
 			return &errcode.Error{Code: errcode.OtherCopy, Message: "the server redirects to another URL than before"}
 		}
-		return &errcode.Error{Code: errcode.OtherCopy, Message: "the answer has another entity tag or encoding than the first one"}
+		return &errcode.Error{Code: errcode.OtherCopy, Message: "the response has a different ETag or encoding than the first response"}
 	}
-	return Changed("its validator is another")
+	return Changed("its ETag or modification time differs")
 }
 
 // LacksVersion reports whether a response lacks the validator that an earlier response had, so that
@@ -40,7 +40,7 @@ func LacksVersion(want, got content.Validator) bool {
 func Changed(how string) *errcode.Error {
 	return &errcode.Error{
 		Code:    errcode.SourceChanged,
-		Message: "the content is not the one this transfer began with: " + how,
+		Message: "the file has changed since the transfer started: " + how,
 	}
 }
 

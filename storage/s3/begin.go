@@ -105,7 +105,7 @@ func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string)
 func withConditionHint(err error) error {
 	var e *storage.Error
 	if errors.As(err, &e) && e.Kind == storage.ErrUnsupported {
-		e.Err = fmt.Errorf("the server knows no conditional writes, so it cannot be kept from replacing an object: "+
+		e.Err = fmt.Errorf("the server does not support conditional writes, so it could replace an existing object: "+
 			"allow that with --if-exists overwrite (ifExists OVERWRITE); %w", e.Err)
 	}
 	return err

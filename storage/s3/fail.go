@@ -55,9 +55,9 @@ func configError(cause error) error {
 	case errors.As(cause, &wrong):
 		return wrong.Err
 	case errors.As(cause, &certificate):
-		return fmt.Errorf("%w; if the server's authority is your own, name the file of its certificate in AWS_CA_BUNDLE", cause)
+		return fmt.Errorf("%w; for a private CA, set AWS_CA_BUNDLE to its certificate file", cause)
 	case strings.Contains(cause.Error(), "server gave HTTP response to HTTPS client"):
-		return errors.New("the server speaks HTTP only: its endpoint begins with http://")
+		return errors.New("the server does not use TLS; start the endpoint with http://")
 	}
 	return nil
 }

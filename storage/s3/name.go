@@ -56,7 +56,7 @@ func ValidateKey(key string) error {
 	case !utf8.ValidString(key):
 		return invalid("validate", "key", "is not valid UTF-8")
 	case strings.ContainsFunc(key, isUnprintable):
-		return invalid("validate", "key", "holds a control character")
+		return invalid("validate", "key", "contains a control character")
 	}
 	return nil
 }

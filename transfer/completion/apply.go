@@ -140,7 +140,7 @@ func (m *machine) onDelete() *errcode.Error {
 		m.do(Remove{})
 		return nil
 	case m.Phase == PhaseTriggered:
-		return m.refuse(errcode.State, "delete", "its task goes on; to give that up: godwit task cancel "+m.TaskID)
+		return m.refuse(errcode.State, "delete", "its task is still running; to cancel the task: godwit task cancel "+m.TaskID)
 	}
 	return m.refuse(errcode.State, "delete", "it has not ended yet")
 }

@@ -20,7 +20,7 @@ func (m *machine) decide() {
 			m.conclude(nil)
 		case all || total < m.Spec.Quorum:
 			m.conclude(errcode.Errorf(errcode.Unsatisfied,
-				"%d of %d members completed, %d must", m.Completed, total, m.Spec.Quorum))
+				"%d of %d members completed, but %d are required", m.Completed, total, m.Spec.Quorum))
 		}
 	case AllSucceeded:
 		switch {
@@ -28,7 +28,7 @@ func (m *machine) decide() {
 			m.conclude(nil)
 		case all:
 			m.conclude(errcode.Errorf(errcode.Unsatisfied,
-				"%d of %d members completed, all must", m.Completed, total))
+				"%d of %d members completed, but all are required", m.Completed, total))
 		}
 	default:
 		if all {

@@ -64,24 +64,24 @@ func checkPolicy(s Spec) *errcode.Error {
 	switch s.Policy {
 	case AllFinished, AllSucceeded:
 		if s.Quorum != 0 {
-			return invalid(errcode.Policy, "quorum", "a quorum belongs to the policy QUORUM")
+			return invalid(errcode.Policy, "quorum", "a quorum needs the policy QUORUM")
 		}
 	case Quorum:
 		if s.Quorum < 1 || s.Quorum > MaxMembers {
 			return invalid(errcode.Policy, "quorum", "the policy QUORUM needs a quorum of 1 to 100000 members")
 		}
 	default:
-		return invalid(errcode.Policy, "policy", "it is ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
+		return invalid(errcode.Policy, "policy", "the policy must be ALL_FINISHED, ALL_SUCCEEDED or QUORUM")
 	}
 	return nil
 }
 
 func checkTimes(s Spec, now time.Time) *errcode.Error {
 	if !s.Deadline.IsZero() && !s.Deadline.After(now) {
-		return invalid(errcode.Duration, "deadline", "a deadline is in the future")
+		return invalid(errcode.Duration, "deadline", "the deadline must be in the future")
 	}
 	if d := s.AutoEnableAfter; d != 0 && (d < minAutoEnable || d > maxAutoEnable) {
-		return invalid(errcode.Duration, "auto_enable_after", "a group enables itself after 1 second to 30 days")
+		return invalid(errcode.Duration, "auto_enable_after", "the time until a group is enabled automatically must be 1 second to 30 days")
 	}
 	return nil
 }

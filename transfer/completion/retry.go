@@ -19,7 +19,7 @@ func RetrySpec(parent State, failed []string, now time.Time) (Spec, *errcode.Err
 		return Spec{}, m.refuse(errcode.State, "retry", "it has not ended yet")
 	}
 	if len(failed) == 0 {
-		return Spec{}, m.refuse(errcode.State, "retry", "none of its members has failed; deliver its task again if that was given up")
+		return Spec{}, m.refuse(errcode.State, "retry", "none of its members has failed; to repeat its task, use 'godwit task redeliver'")
 	}
 	for _, id := range failed {
 		if _, member := parent.Members[id]; !member {

@@ -51,7 +51,7 @@ func ReadChecksum(s string) (Checksum, *errcode.Error) {
 			return decodeHex(a.name, s)
 		}
 	}
-	return Checksum{}, invalidChecksum("a SHA-256 has 64 hexadecimal digits, a SHA-512 128, a SHA-384 96, a SHA-1 40 and an MD5 32; these are %d characters", len(s))
+	return Checksum{}, invalidChecksum("a SHA-256 has 64 hexadecimal digits, a SHA-512 128, a SHA-384 96, a SHA-1 40 and an MD5 32, but this value has %d characters", len(s))
 }
 
 // DecodeChecksum reads a digest of a known algorithm, in hexadecimal or in any variant of Base64. It
@@ -73,14 +73,14 @@ func DecodeChecksum(algorithm, text string) (Checksum, *errcode.Error) {
 			}
 		}
 	}
-	return Checksum{}, invalidChecksum("%s has %d hexadecimal digits; these are %d characters", algorithm, 2*size, len(text))
+	return Checksum{}, invalidChecksum("%s has %d hexadecimal digits, but this value has %d characters", algorithm, 2*size, len(text))
 }
 
 const hexDigits = "0123456789abcdefABCDEF"
 
 func decodeHex(algorithm, digits string) (Checksum, *errcode.Error) {
 	if rest := strings.TrimLeft(digits, hexDigits); rest != "" {
-		return Checksum{}, invalidChecksum("character %d is no hexadecimal digit", len(digits)-len(rest)+1)
+		return Checksum{}, invalidChecksum("character %d is not a hexadecimal digit", len(digits)-len(rest)+1)
 	}
 	return Checksum{algorithm, strings.ToLower(digits)}, nil
 }

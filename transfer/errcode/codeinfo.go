@@ -1,6 +1,9 @@
 package errcode
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Info describes a code.
 type Info struct {
@@ -13,7 +16,8 @@ type Info struct {
 	Exit int
 	// HTTP is the status with which the API answers.
 	HTTP int
-	// Advice tells the user what to do, in one sentence.
+	// Advice tells the user what to do after the operation has failed for good. It must fit every
+	// error with this code; see [Code.AdviceFor].
 	Advice string
 }
 
@@ -30,6 +34,20 @@ func (c Code) Info() Info {
 	info.Code = c
 	return info
 }
+
+// AdviceFor returns the advice to print below a message with this code, or "". Advice that fits only
+// one case belongs in the message, after a semicolon, and takes precedence. An invalid request needs
+// no advice, because its message states the rule, and the causes of a refusal by a server have
+// nothing in common.
+func (c Code) AdviceFor(message string) string {
+	if info := c.Info(); info.Exit != exitUsage && c != Status && !HasAdvice(message) {
+		return info.Advice
+	}
+	return ""
+}
+
+// HasAdvice reports whether a message says what to do: "what happened; what to do".
+func HasAdvice(message string) bool { return strings.Contains(message, "; ") }
 
 // Class returns what an error means for the transfer.
 func (c Code) Class() Class { return c.Info().Class }

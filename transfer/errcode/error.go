@@ -14,7 +14,7 @@ type Error struct {
 	Op, Subject string
 	// Field is the request field concerned, for validation errors.
 	Field string
-	// Message says what happened and what to do.
+	// Message says what happened. Advice for this case may follow after a semicolon.
 	Message string
 	// Status is the HTTP status behind it, or 0.
 	Status int
@@ -36,6 +36,14 @@ func (e *Error) Error() string {
 		s += ": " + e.Message
 	}
 	return s
+}
+
+// Text returns the error for users, without the operation: "message [code]".
+func (e *Error) Text() string {
+	if e.Message == "" {
+		return e.Error()
+	}
+	return e.Message + " [" + string(e.Code) + "]"
 }
 
 // Unwrap returns the cause.

@@ -41,9 +41,9 @@ func normalizeLimit(s *Spec) *errcode.Error {
 	}
 	switch {
 	case s.Behavior != Parallel && s.Behavior != Serialized:
-		return invalid(errcode.Enum, "behavior", "it is PARALLEL or SERIALIZED")
+		return invalid(errcode.Enum, "behavior", "the behavior must be PARALLEL or SERIALIZED")
 	case s.Limit < 0 || s.Limit > maxLimit:
-		return invalid(errcode.Limit, "limit", "a limit is 1 to 10000 members, or 0 for none")
+		return invalid(errcode.Limit, "limit", "the limit must be 1 to 10000 members, or 0 for none")
 	case s.Behavior == Serialized && s.Limit > 1:
 		return invalid(errcode.Limit, "limit", "a serialized group has the limit 1")
 	case s.Behavior == Serialized:

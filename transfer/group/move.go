@@ -68,14 +68,14 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	case Before, After:
 		other, member := m.byID[mv.Other]
 		if !member || other == moved {
-			return nil, 0, 0, refuse(errcode.Members, mv.ID, "the other one is no other member of the group")
+			return nil, 0, 0, refuse(errcode.Members, mv.ID, "the ID after --before or --after is not another member of the group")
 		}
 		from = slices.Index(order, other)
 		if mv.Where == After {
 			from++
 		}
 	default:
-		return nil, 0, 0, refuse(errcode.Enum, mv.ID, "it is FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE")
+		return nil, 0, 0, refuse(errcode.Enum, mv.ID, "the position must be FIRST, LAST, BEFORE, AFTER or PLAY_FROM_HERE")
 	}
 	return slices.Insert(order, from, moved), from, from + 1, nil
 }

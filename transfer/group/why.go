@@ -12,7 +12,7 @@ func (s State) WhyWaiting(running int, now time.Time) string {
 		return name + " is paused; resume it"
 	}
 	if !s.Spec.isOpen(now) {
-		text := "the timetable of " + name + " lets no transfer run now"
+		text := "the schedule of " + name + " lets no transfer run now"
 		if next := s.Spec.timetable().Next(now); !next.IsZero() {
 			text += ", until " + next.UTC().Format(time.RFC3339)
 		}

@@ -94,7 +94,7 @@ func (l *Link) Decide(q Query) Decision {
 	case l.Class == Metered && q.Cost == request.CostUnrestrictedOnly:
 		return l.wait(now, transfer.PauseCostedNetwork, time.Time{}, "is metered, which the cost policy unrestricted-only does not allow")
 	case l.Budget.Limited() && used >= l.Budget.unreserved():
-		return l.wait(now, transfer.PauseCostedNetwork, end, "has used up its budget but for the reserve, which is for the cost policy always")
+		return l.wait(now, transfer.PauseCostedNetwork, end, "has used up its budget except for the reserve, which is only for the cost policy always")
 	case l.Class == Metered && l.Budget.Limited():
 		return l.pace(now, start, end, float64(used)/float64(l.Budget.Bytes))
 	}

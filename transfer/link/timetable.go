@@ -94,7 +94,7 @@ func parseTime(text string) (days []time.Weekday, minute int, err error) {
 	i := strings.LastIndex(text, "-")
 	clock, err := time.Parse("15:04", text[i+1:])
 	if err != nil {
-		return nil, 0, fmt.Errorf("%q is no time: write 08:00, Mon-08:00 or Mon-Fri-08:00", text)
+		return nil, 0, fmt.Errorf("%q is not a time; write 08:00, Mon-08:00 or Mon-Fri-08:00", text)
 	}
 	first, last := time.Sunday, time.Saturday
 	if i >= 0 {
@@ -125,7 +125,7 @@ func parseDay(text string) (time.Weekday, error) {
 			return day, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no day: write Mon, Tue, Wed, Thu, Fri, Sat or Sun", text)
+	return 0, fmt.Errorf("%q is not a day; write Mon, Tue, Wed, Thu, Fri, Sat or Sun", text)
 }
 
 // ParseRates parses rates without times, as [ParseTimetable] does.
@@ -153,7 +153,7 @@ func parseRate(text string) (int64, error) {
 	rate, err := content.ParseSize(strings.TrimSuffix(text, "/s"))
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("%q is no rate: write 512K or 10M (bytes a second, powers of 1024), or off for no limit", text)
+		return 0, fmt.Errorf("%q is not a rate; write 512K or 10M (bytes per second, powers of 1024), or off for no limit", text)
 	case rate == 0:
 		return 0, errors.New("0 could mean no limit or a stop: write off for no limit, or 00:00,0 for a stop")
 	}
@@ -168,7 +168,7 @@ func parseChangedRate(text string) (int64, error) {
 	case text == "0":
 		return 0, nil
 	case last >= "0" && last <= "9":
-		return 0, fmt.Errorf("the rate %q has no unit: write %sK for KiB a second, or %sB for bytes", text, text, text)
+		return 0, fmt.Errorf("the rate %q has no unit: write %sK for KiB per second, or %sB for bytes", text, text, text)
 	}
 	return parseRate(text)
 }

@@ -116,16 +116,16 @@ func TestInstant(t *testing.T) {
 
 func TestParseTimetableRefuses(t *testing.T) {
 	for text, why := range map[string]string{
-		"fast":                  "is no rate",
+		"fast":                  "is not a rate",
 		"0":                     "no limit or a stop",
 		"0:10M":                 "no limit or a stop",
 		"08:00,512":             "has no unit",
 		"08:00":                 "has no rate",
-		"08:00,":                "is no rate",
+		"08:00,":                "is not a rate",
 		"08:00,1M 12:00":        "no comma",
-		"25:00,1M":              "is no time",
-		"Mo-08:00,1M":           "is no day",
-		"Mon-Fri-Sat-8:00,1M":   "is no day",
+		"25:00,1M":              "is not a time",
+		"Mo-08:00,1M":           "is not a day",
+		"Mon-Fri-Sat-8:00,1M":   "is not a day",
 		"8:00,1M 08:00,2M":      "two rates",
 		"08:00,1M Mon-08:00,2M": "Monday 08:00 has two rates",
 	} {

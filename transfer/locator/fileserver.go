@@ -66,7 +66,7 @@ func normalizeFile(raw, field string) (string, *errcode.Error) {
 		return "", err
 	}
 	if name, bad := url.PathUnescape(canonical); bad != nil || strings.ContainsFunc(name, chars.Unprintable) {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the path holds a control character")
+		return "", errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
 	}
 	return canonical, nil
 }

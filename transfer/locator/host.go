@@ -22,7 +22,7 @@ const (
 func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error) {
 	host, port, ok := splitPort(authority)
 	if !ok {
-		return "", errcode.Invalid(errcode.URLHost, field, "the URL's host and port cannot be told apart")
+		return "", errcode.Invalid(errcode.URLHost, field, "the URL has a malformed host or port")
 	}
 	host, err := normalizeHost(host, field)
 	if err != nil {
@@ -88,7 +88,7 @@ func normalizeHost(host, field string) (string, *errcode.Error) {
 	}
 	addr, ok := parseIPv4(host)
 	if !ok {
-		return bad("looks like an IPv4 address and is none")
+		return bad("is not a valid IPv4 address")
 	}
 	return addr.String(), nil
 }

@@ -26,7 +26,7 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 		return "", errcode.Invalid(errcode.PathEscape, field, "a path must be absolute: file:///absolute/path")
 	}
 	if slices.Contains(strings.FieldsFunc(raw, separator), "..") {
-		return "", errcode.Invalid(errcode.PathEscape, field, "a path must not hold '..'")
+		return "", errcode.Invalid(errcode.PathEscape, field, "a path must not contain '..'")
 	}
 	if len(raw) > maxPath {
 		return "", errcode.Invalid(errcode.PathInvalid, field, "a path has at most %d bytes", maxPath)
@@ -57,7 +57,7 @@ func nameTrouble(name string) string {
 	case !utf8.ValidString(name):
 		return "is not valid UTF-8"
 	case strings.ContainsFunc(name, chars.Unprintable):
-		return "holds a control character"
+		return "contains a control character"
 	}
 	return ""
 }

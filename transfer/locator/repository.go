@@ -49,12 +49,12 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "write %[1]sORG/NAME[@REVISION][/PATH] or %[1]sdatasets/ORG/NAME[@REVISION][/PATH]", hubPrefix)
 	}
 	if !validEscapes(rest) {
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path has a %% that two hexadecimal digits do not follow")
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
 	}
 	p.ID, p.Revision, p.Path = m[1], DecodeEscapes(m[2]), DecodeEscapes(m[3])
 	switch {
 	case strings.ContainsFunc(p.Revision+p.Path, chars.Unprintable):
-		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path holds a control character")
+		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, "the path contains a control character")
 	case !plainElements(p.Revision), !plainElements(p.Path):
 		return RepoPath{}, errcode.Invalid(errcode.URLInvalid, field, `the revision and the path must not have an empty element, "." or ".."`)
 	case len(p.String()) > maxURL:

@@ -95,7 +95,7 @@ func ObjectName(url string) (string, bool) {
 // key.invalid and key.reserved.
 func ParseLocation(raw, field string) (Location, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
-		return Location{}, errcode.Invalid(errcode.DestInvalid, field, "it must be file:///absolute/path or s3://bucket/key")
+		return Location{}, errcode.Invalid(errcode.DestInvalid, field, "the location must be file:///absolute/path or s3://bucket/key")
 	}
 	l, err := Parse(raw, field)
 	switch {
@@ -132,7 +132,7 @@ func parseBucket(scheme Scheme, rest, field string) (Location, *errcode.Error) {
 	bucket, key, _ := strings.Cut(rest, "/")
 	if !validBucket(bucket) {
 		return Location{}, errcode.Invalid(errcode.Bucket, field,
-			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and no IP address")
+			"a bucket name is 3 to 63 lower-case letters, digits, dots and hyphens, and is not an IP address")
 	}
 	if len(key) > MaxKey {
 		return Location{}, keyLength(field)
@@ -141,7 +141,7 @@ func parseBucket(scheme Scheme, rest, field string) (Location, *errcode.Error) {
 		return Location{}, errcode.Invalid(errcode.Key, field, "an object key is UTF-8 without control characters")
 	}
 	if KeyUnder(key, ReservedPrefix) {
-		return Location{}, errcode.Invalid(errcode.KeyReserved, field, "keys under %s are godwit's own", ReservedPrefix)
+		return Location{}, errcode.Invalid(errcode.KeyReserved, field, "keys under %s are reserved for godwit's records", ReservedPrefix)
 	}
 	return Location{Scheme: scheme, Host: bucket, Path: key, url: scheme.Name + "://" + bucket + "/" + key}, nil
 }

@@ -41,7 +41,7 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	authority, target := cutAuthority(rest)
 	if strings.Contains(authority, "@") {
 		return "", errcode.Invalid(errcode.URLUserinfo, field,
-			"a URL must not hold a user name or a password; send them in an Authorization header")
+			"a URL must not contain a user name or a password; send them in an Authorization header")
 	}
 	host, err := normalizeAuthority(scheme, authority, field)
 	if err != nil {
@@ -53,7 +53,7 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	}
 	path, _, _ := strings.Cut(target, "?")
 	if !validEscapes(path) {
-		return "", errcode.Invalid(errcode.URLInvalid, field, "the path has a %% that two hexadecimal digits do not follow")
+		return "", errcode.Invalid(errcode.URLInvalid, field, "the path has a %% without two hexadecimal digits after it; write %%25 for a percent sign")
 	}
 	canonical := scheme + "://" + host + target
 	if len(canonical) > maxURL {
@@ -69,11 +69,11 @@ func checkURLBytes(raw, field string) *errcode.Error {
 	case !utf8.ValidString(raw):
 		return errcode.Invalid(errcode.URLInvalid, field, "the URL is not valid UTF-8")
 	case strings.ContainsFunc(raw, chars.Unprintable):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL holds a control character")
+		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a control character")
 	case strings.Contains(raw, " "):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL holds a space; write %%20")
+		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a space; write %%20")
 	case strings.Contains(raw, `\`):
-		return errcode.Invalid(errcode.URLInvalid, field, "the URL holds a backslash; write %%5C")
+		return errcode.Invalid(errcode.URLInvalid, field, "the URL contains a backslash; write %%5C")
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func MakePlan(size, wanted int64, l Limits) (Plan, *errcode.Error) {
 	minPart, maxPart := partBounds(l)
 	if wanted != 0 && (wanted < minPart || wanted > maxPart) {
 		return Plan{}, errcode.Invalid(errcode.PartSize, "part_size",
-			"the destination takes parts of %d to %d bytes, not %d", minPart, maxPart, wanted)
+			"the destination accepts parts of %d to %d bytes, not %d", minPart, maxPart, wanted)
 	}
 	if size == content.UnknownSize {
 		return unknownPlan(wanted, minPart, maxPart, l), nil

@@ -42,7 +42,7 @@ func IsPage(contentType string) bool {
 func PageError(status int) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.Status, Status: status,
-		Message: "the server answers with a web page in place of the content: the link may have expired, or want a login",
+		Message: "the server sent a web page instead of the file: the link may have expired or need a login",
 	}
 }
 

@@ -42,7 +42,7 @@ const (
 // trimmed values, in their order. Errors name the header, never its value.
 func NormalizeHeaders(in []Header) ([]Header, *errcode.Error) {
 	if len(in) > maxHeaders {
-		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "at most %d headers, not %d", maxHeaders, len(in))
+		return nil, errcode.Invalid(errcode.HeaderCount, "headers", "the limit is %d headers, not %d", maxHeaders, len(in))
 	}
 	out := slices.Clone(in)
 	total, single := 0, map[string]bool{}
@@ -76,7 +76,7 @@ func CheckHeaderName(name string) *errcode.Error {
 	case strings.EqualFold(name, "Range"):
 		return errcode.Invalid(errcode.HeaderResrvd, "headers", "Range cannot be set: godwit downloads whole files and asks for ranges itself; for a part of a file there is curl --range")
 	case reservedHeader(strings.ToLower(name)):
-		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit itself", ShownName(name))
+		return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", ShownName(name))
 	case len(name) > maxHeaderName || !httpguts.ValidHeaderFieldName(name):
 		return errcode.Invalid(errcode.HeaderName, "headers", "a header's name is not a token of at most %d bytes", maxHeaderName)
 	}
@@ -88,9 +88,9 @@ func checkHeaderValue(name, value string) *errcode.Error {
 	case len(value) > maxHeaderValue:
 		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of %s has more than %d bytes", name, maxHeaderValue)
 	case !utf8.ValidString(value) || !httpguts.ValidHeaderFieldValue(value):
-		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of %s holds a control character or is not UTF-8", name)
+		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of %s contains a control character or is not UTF-8", name)
 	case name == "Host" && (value == "" || !httpguts.ValidHostHeader(value)):
-		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of Host is no host name")
+		return errcode.Invalid(errcode.HeaderValue, "headers", "the value of Host is not a host name")
 	}
 	return nil
 }

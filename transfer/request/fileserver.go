@@ -16,7 +16,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	scheme := locator.SchemeOf(s.RemoteURL())
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
 	if !onlyLogin && s.Network.Key != "" && s.Network.Certificate == "" {
-		return errcode.Invalid(errcode.Network, "network", "a key without a certificate belongs to sftp:// URLs")
+		return errcode.Invalid(errcode.Network, "network", "a key without a certificate applies only to sftp:// URLs")
 	}
 	if !scheme.ServesFiles() {
 		return nil
@@ -26,10 +26,10 @@ func checkFileServer(s *Spec) *errcode.Error {
 		method = http.MethodPut
 	}
 	if s.Method != "" && s.Method != method || len(s.Body) > 0 || s.BodySource != "" {
-		return errcode.Invalid(errcode.Method, "method", "methods and bodies belong to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Method, "method", "methods and bodies apply only to http:// and https:// URLs")
 	}
 	if _, _, ok := remote.Login(s.Headers); onlyLogin && (len(s.Headers) > 1 || len(s.Headers) == 1 && !ok) {
-		return errcode.Invalid(errcode.Field, "headers", "of the headers only a login goes with a file server: Authorization, of type Basic")
+		return errcode.Invalid(errcode.Field, "headers", "SFTP and FTP accept no headers except a login (Authorization: Basic)")
 	}
 	if s.Direction == Upload {
 		return checkFileTarget(s)
@@ -43,9 +43,9 @@ func checkFileTarget(s *Spec) *errcode.Error {
 	o.SourcePin, o.Name, o.InPlace, o.RepeatUnsafe = Pin{}, "", false, false
 	switch {
 	case o.needsHTTP():
-		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and keys belong to uploads to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and idempotency keys apply only to uploads to http:// and https:// URLs")
 	case s.Outgoing.Name == "" && strings.HasSuffix(s.Destination, "/"):
-		return errcode.Invalid(errcode.URLInvalid, "destination", "the URL names a folder; name the file that is to be in it")
+		return errcode.Invalid(errcode.URLInvalid, "destination", "the URL names a folder; add a file name")
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ type Notice struct {
 // does not change its argument.
 func NormalizeNotifications(list []Notification) ([]Notification, *errcode.Error) {
 	if len(list) > maxNotifications {
-		return nil, errcode.Invalid(errcode.Template, "notifications", "at most %d notifications, not %d", maxNotifications, len(list))
+		return nil, errcode.Invalid(errcode.Template, "notifications", "the limit is %d notifications, not %d", maxNotifications, len(list))
 	}
 	var out []Notification
 	for _, n := range list {
@@ -74,7 +74,7 @@ func NormalizeNotification(n Notification) (Notification, *errcode.Error) {
 			"a tag is at most %d letters, digits, dots, hyphens and underscores", maxTag)
 	}
 	if n.TTL < 0 || n.TTL > maxTTL {
-		return Notification{}, errcode.Invalid(errcode.Duration, "notifications.ttl", "0 to %d days", maxTTL/(24*time.Hour))
+		return Notification{}, errcode.Invalid(errcode.Duration, "notifications.ttl", "the lifetime of a notification must be 0 to %d days", maxTTL/(24*time.Hour))
 	}
 	return n, nil
 }

@@ -24,7 +24,7 @@ var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []s
 func checkObjectHeaders(s *Spec) *errcode.Error {
 	const field = "objectHeaders"
 	if len(s.ObjectHeaders) > 0 && !locator.SchemeOf(s.Destination).HasBuckets() {
-		return errcode.Invalid(errcode.Field, field, "only a result in S3 is stored with headers")
+		return errcode.Invalid(errcode.Field, field, "object headers apply only to a destination in S3")
 	}
 	headers, err := remote.NormalizeHeaders(s.ObjectHeaders)
 	if err != nil {
@@ -37,7 +37,7 @@ func checkObjectHeaders(s *Spec) *errcode.Error {
 			return strings.HasPrefix(name, p) && name != p
 		})
 		if !known || strings.HasPrefix(name, "x-amz-meta-godwit-") {
-			return errcode.Invalid(errcode.HeaderName, field, "%s is none that an object is stored with, such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
+			return errcode.Invalid(errcode.HeaderName, field, "%s is not a header of S3 objects, such as Cache-Control, x-amz-storage-class or x-amz-meta-NAME",
 				remote.ShownName(h.Name))
 		}
 	}

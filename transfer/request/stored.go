@@ -17,7 +17,7 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 		return err
 	}
 	if s.Outgoing.needsHTTP() {
-		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and keys belong to uploads to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Field, "upload", "protocols, forms and idempotency keys apply only to uploads to http:// and https:// URLs")
 	}
 	s.Direction, s.Outgoing = Download, Outgoing{Spooled: s.Outgoing.Spooled}
 	return nil
@@ -32,13 +32,13 @@ func checkStoredSource(s *Spec) *errcode.Error {
 	case s.Source == s.Destination && s.SourceAccount.S3.SameServer(s.DestinationAccount.S3):
 		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination are the same")
 	case s.Method != "" && s.Method != "GET":
-		return errcode.Invalid(errcode.Method, "method", "a method belongs to http:// and https:// URLs")
+		return errcode.Invalid(errcode.Method, "method", "a method applies only to http:// and https:// URLs")
 	case len(s.Mirrors) > 0:
-		return errcode.Invalid(errcode.Field, "mirrors", "a source in a store has no mirrors")
+		return errcode.Invalid(errcode.Field, "mirrors", "a source in a folder or in S3 cannot have mirrors")
 	}
 	for _, h := range s.Headers {
 		if !strings.EqualFold(h.Name, "Content-Type") {
-			return errcode.Invalid(errcode.Field, "headers", "of the headers only Content-Type goes with a source in a store")
+			return errcode.Invalid(errcode.Field, "headers", "a source in a folder or in S3 accepts no headers except Content-Type")
 		}
 	}
 	return nil

@@ -53,16 +53,16 @@ func normalizeID(s *Spec) *errcode.Error { return CheckID(s.ID) }
 
 func normalizeEnums(s *Spec) *errcode.Error {
 	if !oneOf(&s.Direction, DirectionTo(s.Destination), Download, Upload) {
-		return errcode.Invalid(errcode.Enum, "direction", "it is DOWNLOAD or UPLOAD")
+		return errcode.Invalid(errcode.Enum, "direction", "the direction must be DOWNLOAD or UPLOAD")
 	}
 	if !oneOf(&s.IfExists, IfExistsFail, IfExistsOverwrite, IfExistsSkip) {
-		return errcode.Invalid(errcode.Enum, "if_exists", "it is FAIL, OVERWRITE or SKIP")
+		return errcode.Invalid(errcode.Enum, "if_exists", "the policy for an existing destination must be FAIL, OVERWRITE or SKIP")
 	}
 	if !oneOf(&s.Priority, PriorityDefault, PriorityLow, PriorityHigh) {
-		return errcode.Invalid(errcode.Enum, "priority", "it is LOW, DEFAULT or HIGH")
+		return errcode.Invalid(errcode.Enum, "priority", "the priority must be LOW, DEFAULT or HIGH")
 	}
 	if !oneOf(&s.Cost, CostDefault, CostUnrestrictedOnly, CostAlways) {
-		return errcode.Invalid(errcode.Enum, "cost_policy", "it is DEFAULT, UNRESTRICTED_ONLY or ALWAYS")
+		return errcode.Invalid(errcode.Enum, "cost_policy", "the cost policy must be DEFAULT, UNRESTRICTED_ONLY or ALWAYS")
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func normalizeEnds(s *Spec) *errcode.Error {
 	}
 	s.Source, s.Destination = from, near.String()
 	if len(s.Mirrors) > MaxMirrors {
-		return errcode.Invalid(errcode.URLInvalid, "mirrors", "at most %d mirrors", MaxMirrors)
+		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors", MaxMirrors)
 	}
 	s.Mirrors = slices.Clone(s.Mirrors)
 	for i, mirror := range s.Mirrors {
@@ -182,13 +182,13 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.PartSize, "part_size", "a part has %d to %d bytes here, not %d",
 			least, int64(mostPartSize), s.PartSize)
 	case s.Connections < 0 || s.Connections > maxConnections:
-		return errcode.Invalid(errcode.Connections, "connections", "0 to %d connections, not %d", maxConnections, s.Connections)
+		return errcode.Invalid(errcode.Connections, "connections", "the number of connections must be 0 to %d, not %d", maxConnections, s.Connections)
 	case s.RateLimit != 0 && s.RateLimit < leastRate:
-		return errcode.Invalid(errcode.Rate, "rate_limit", "a rate is 0 or at least %d bytes a second, not %d", leastRate, s.RateLimit)
+		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", leastRate, s.RateLimit)
 	case s.RandomAccess && s.Direction == Upload:
 		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")
 	case s.Retries < 0 || s.Retries > maxRetries:
-		return errcode.Invalid(errcode.Retries, "retries", "0 to %d retries, not %d", maxRetries, s.Retries)
+		return errcode.Invalid(errcode.Retries, "retries", "the number of retries must be 0 to %d, not %d", maxRetries, s.Retries)
 	}
 	return nil
 }
@@ -210,7 +210,7 @@ func checkLabels(s *Spec) *errcode.Error { return CheckLabels(s.Labels) }
 // label.invalid.
 func CheckLabels(labels map[string]string) *errcode.Error {
 	if len(labels) > maxLabels {
-		return errcode.Invalid(errcode.Label, "labels", "at most %d labels, not %d", maxLabels, len(labels))
+		return errcode.Invalid(errcode.Label, "labels", "the limit is %d labels, not %d", maxLabels, len(labels))
 	}
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		if key == "" || len(key) > maxLabelKey || !chars.Only(key, "._/-") {

@@ -36,10 +36,10 @@ func normalizeForm(s *Spec) *errcode.Error {
 		return nil
 	}
 	if !oneOf(&f.Subtype, formData, "related", "mixed") {
-		return errcode.Invalid(errcode.Form, formField, "its subtype is form-data, related or mixed")
+		return errcode.Invalid(errcode.Form, formField, "the subtype of a form must be form-data, related or mixed")
 	}
 	if len(f.Parts) > maxFormParts {
-		return errcode.Invalid(errcode.Form, formField, "at most %d parts, not %d", maxFormParts, len(f.Parts))
+		return errcode.Invalid(errcode.Form, formField, "a form has at most %d parts, not %d", maxFormParts, len(f.Parts))
 	}
 	if !validBoundary(f.Boundary) {
 		return errcode.Invalid(errcode.Form, formField,
@@ -78,9 +78,9 @@ func (p *FormPart) normalize(f *Form, number int) *errcode.Error {
 	case p.Name == "" && f.Subtype == formData:
 		return errcode.Invalid(errcode.Form, formField, "part %d has no name", number)
 	case !validPartName(p.Name):
-		return errcode.Invalid(errcode.Form, formField, "the name of part %d is too long, no UTF-8 or holds a control character", number)
+		return errcode.Invalid(errcode.Form, formField, "the name of part %d is too long, is not UTF-8 or contains a control character", number)
 	case !validPartName(p.FileName) || strings.ContainsAny(p.FileName, `/\`):
-		return errcode.Invalid(errcode.Form, formField, "the file name of part %d is too long, no UTF-8 or holds a slash or a control character", number)
+		return errcode.Invalid(errcode.Form, formField, "the file name of part %d is too long, is not UTF-8 or contains a slash or a control character", number)
 	case p.Source != "" && p.Text != "":
 		return errcode.Invalid(errcode.Form, formField, "part %d has a text and a source", number)
 	case f.Boundary != "" && strings.Contains(p.Text, f.Boundary):
@@ -114,7 +114,7 @@ func (p *FormPart) normalizeHeaders(number int) *errcode.Error {
 	for _, h := range headers {
 		switch h.Name {
 		case "Content-Disposition", "Content-Transfer-Encoding":
-			return errcode.Invalid(errcode.Form, formField, "part %d: %s is set by godwit itself", number, h.Name)
+			return errcode.Invalid(errcode.Form, formField, "part %d: %s is set by godwit and cannot be overridden", number, h.Name)
 		}
 	}
 	p.Headers = headers

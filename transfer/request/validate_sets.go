@@ -46,12 +46,12 @@ func CheckCompletionID(id, field string) *errcode.Error {
 // into canonical form. What it is there is pinned by whoever has the store.
 func checkBodySource(s *Spec) *errcode.Error {
 	if len(s.Body) > 0 {
-		return errcode.Invalid(errcode.Body, "bodySource", "give the body itself, or where it lies")
+		return errcode.Invalid(errcode.Body, "bodySource", "pass the body or its location, not both")
 	}
 	switch strings.ToUpper(s.Method) {
 	case "POST", "PUT", "PATCH":
 	default:
-		return errcode.Invalid(errcode.Body, "bodySource", "a body goes with POST, PUT or PATCH")
+		return errcode.Invalid(errcode.Body, "bodySource", "a body needs the method POST, PUT or PATCH")
 	}
 	location, err := locator.ParseLocation(s.BodySource, "bodySource")
 	s.BodySource = location.String()
@@ -64,7 +64,7 @@ func checkContinueFrom(s *Spec) *errcode.Error {
 		return nil
 	}
 	if s.Method != "GET" {
-		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET goes on from the first bytes of another program")
+		return errcode.Invalid(errcode.Field, "continueFrom", "only a download with GET can resume a partial file of another program")
 	}
 	location, err := locator.ParseLocation(s.ContinueFrom, "continueFrom")
 	s.ContinueFrom = location.String()
@@ -85,7 +85,7 @@ func checkSets(s *Spec) *errcode.Error {
 
 func normalizeAttention(s *Spec) *errcode.Error {
 	if ttl := s.AttentionTTL; ttl != 0 && (ttl < leastAttention || ttl > mostAttention) {
-		return errcode.Invalid(errcode.Duration, "attentionTtl", "attention is waited for between %v and 90 days", leastAttention)
+		return errcode.Invalid(errcode.Duration, "attentionTtl", "the time that a paused transfer waits must be between %v and 90 days", leastAttention)
 	}
 	if s.Resolver == (Webhook{}) {
 		return nil

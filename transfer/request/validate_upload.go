@@ -36,7 +36,7 @@ func normalizeOutgoing(s *Spec) *errcode.Error {
 		o := s.Outgoing
 		o.Spooled = o.Spooled && !locator.SchemeOf(s.Source).IsStore()
 		if !reflect.ValueOf(o).IsZero() {
-			return errcode.Invalid(errcode.Field, "upload", "a download has no upload; say UPLOAD as its direction")
+			return errcode.Invalid(errcode.Field, "upload", "a download cannot have upload options; set the direction to UPLOAD")
 		}
 		return nil
 	}
@@ -74,15 +74,15 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
 	case s.IfExists != IfExistsFail && !locator.SchemeOf(s.Destination).ServesFiles():
-		return errcode.Invalid(errcode.Field, "if_exists", "what happens to what exists at the server is up to the server")
+		return errcode.Invalid(errcode.Field, "if_exists", "over HTTP the server decides whether an upload replaces an existing file")
 	case len(s.Mirrors) > 0:
 		return errcode.Invalid(errcode.Field, "mirrors", "an upload has one destination and no mirrors")
 	case len(s.Body) > 0:
 		return errcode.Invalid(errcode.Body, "body", "the body of an upload is its source or its form")
 	case s.ContinueFrom != "":
-		return errcode.Invalid(errcode.Field, "continueFrom", "only a download goes on from the first bytes of another program")
+		return errcode.Invalid(errcode.Field, "continueFrom", "only a download can resume a partial file of another program")
 	case len(s.ObjectHeaders) > 0:
-		return errcode.Invalid(errcode.Field, "objectHeaders", "only the result of a download to S3 has them; give headers of the request")
+		return errcode.Invalid(errcode.Field, "objectHeaders", "object headers apply only to a download to S3; use request headers")
 	case s.BodySource != "":
 		return errcode.Invalid(errcode.Body, "bodySource", "the body of an upload is its source or its form")
 	}
@@ -94,7 +94,7 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
 	if !oneOf(&o.Protocol, remote.Protocols...) {
-		return errcode.Invalid(errcode.Enum, "upload.protocol", "it is one of %s", strings.Join(protocolNames(), ", "))
+		return errcode.Invalid(errcode.Enum, "upload.protocol", "the protocol must be one of %s", strings.Join(protocolNames(), ", "))
 	}
 	form := len(o.Form.Parts) > 0
 	if s.Method == "" {
@@ -162,7 +162,7 @@ func checkIdempotencyKey(s *Spec) *errcode.Error {
 func normalizeAllowedHosts(s *Spec) *errcode.Error {
 	const field = "upload.allowedHosts"
 	if len(s.Outgoing.AllowedHosts) > maxAllowedHosts {
-		return errcode.Invalid(errcode.URLInvalid, field, "at most %d servers", maxAllowedHosts)
+		return errcode.Invalid(errcode.URLInvalid, field, "at most %d upload hosts can be allowed", maxAllowedHosts)
 	}
 	s.Outgoing.AllowedHosts = slices.Clone(s.Outgoing.AllowedHosts)
 	for i, host := range s.Outgoing.AllowedHosts {
@@ -193,7 +193,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	case p.CompleteURL == "":
 		return errcode.Invalid(errcode.Presigned, field, "the URL that completes the upload is missing")
 	case len(p.PartURLs) > maxPartURLs:
-		return errcode.Invalid(errcode.Presigned, field, "at most %d URLs of parts", maxPartURLs)
+		return errcode.Invalid(errcode.Presigned, field, "an upload has at most %d part URLs", maxPartURLs)
 	}
 	s.Destination = s.TargetURL(s.Destination)
 	if err := CheckPartToken(&s.Outgoing, s.Destination); err != nil {
@@ -260,12 +260,12 @@ func CheckUploadHeaders(headers []remote.Header, form bool) *errcode.Error {
 		name := strings.ToLower(h.Name)
 		switch {
 		case form && name == "content-type":
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "the form makes its own Content-Type")
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "a form sets its own Content-Type")
 		case name == "idempotency-key":
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "give the idempotency key as such")
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "pass the idempotency key with its own option, not as a header")
 		case name == "upload-metadata": // of tus, for which only the user knows it
 		case name == "content-range", strings.HasPrefix(name, "upload-"), strings.HasPrefix(name, "tus-"):
-			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit itself", remote.ShownName(h.Name))
+			return errcode.Invalid(errcode.HeaderResrvd, "headers", "%s is set by godwit and cannot be overridden", remote.ShownName(h.Name))
 		}
 	}
 	return nil

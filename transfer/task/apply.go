@@ -66,7 +66,7 @@ func (m *machine) onRecovered() {
 		m.onDue()
 	case PhaseRunning:
 		// The attempt is recorded before it starts, so it may have run.
-		m.failed(Attempt{Err: m.unknownOutcome("the node of this attempt is gone; what it did is unknown")})
+		m.failed(Attempt{Err: m.unknownOutcome("the node that made this attempt is gone, so its outcome is unknown")})
 	default:
 		// The previous owner may have stopped before it reported the end.
 		m.do(Report{})
@@ -239,6 +239,6 @@ func (m *machine) expiredError() *errcode.Error {
 	}
 	return &errcode.Error{
 		Code: errcode.Timeout, Op: "send", Subject: m.Spec.Channel,
-		Message: "the message was no longer of interest when it could be sent",
+		Message: "the notification expired before it could be sent",
 	}
 }

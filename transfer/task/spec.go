@@ -39,7 +39,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 		n.Text, n.Channel, n.Tag, n.Expires = s.Text, s.Channel, s.Tag, s.Expires
 		return n, checkNotification(s)
 	}
-	return n, invalid(errcode.Enum, "kind", "it is WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
+	return n, invalid(errcode.Enum, "kind", "the kind of a task must be WEBHOOK, EXEC, SUBMIT or NOTIFICATION")
 }
 
 // Limits of Hook.Timeout.
@@ -57,11 +57,11 @@ func normalizeHook(h Hook) (Hook, *errcode.Error) {
 	for _, header := range headers {
 		lower := strings.ToLower(header.Name)
 		if lower == "content-type" || strings.HasPrefix(lower, "webhook-") || strings.HasPrefix(lower, "ce-") {
-			return h, invalid(errcode.HeaderResrvd, "webhook.headers", "%s is set by godwit itself", header.Name)
+			return h, invalid(errcode.HeaderResrvd, "webhook.headers", "%s is set by godwit and cannot be overridden", header.Name)
 		}
 	}
 	if h.Timeout != 0 && (h.Timeout < minTimeout || h.Timeout > maxTimeout) {
-		return h, invalid(errcode.Duration, "webhook.timeout", "a receiver may take 1 second to 10 minutes")
+		return h, invalid(errcode.Duration, "webhook.timeout", "the webhook timeout must be 1 second to 10 minutes")
 	}
 	h.Headers = headers
 	return h, nil

@@ -70,7 +70,7 @@ func Normalize(s Spec) (Spec, *errcode.Error) {
 	case s.MaxItems < 0 || s.MaxItems > MaxItems:
 		return s, invalid(errcode.Limit, "max_items", "a set has at most 5000 items")
 	case s.MaxBytes < 0:
-		return s, invalid(errcode.SizeInvalid, "max_bytes", "it is a number of bytes, or 0 for no limit")
+		return s, invalid(errcode.SizeInvalid, "max_bytes", "the size limit must be a number of bytes, or 0 for no limit")
 	case s.Keep < 0 || s.Keep > MaxKeep:
 		return s, invalid(errcode.Limit, "keep", "1 to 100 versions can be kept")
 	case len(s.List) > MaxList:
@@ -93,7 +93,7 @@ func normalizeDownload(s *Spec) *errcode.Error {
 	d := s.Download
 	if d.Direction == request.Upload || len(d.Mirrors) > 0 || d.HasChecksum() || d.Size != content.UnknownSize || d.ContinueFrom != "" ||
 		d.CompletionGroup != "" || !d.Start.IsZero() || d.WhileAttached || len(d.Body) > 0 || d.BodySource != "" || d.Method != "" && d.Method != "GET" {
-		return invalid(errcode.Field, "download", "only what is the same for all downloads can be said here")
+		return invalid(errcode.Field, "download", "the template of a warm set accepts only options that apply to all downloads")
 	}
 	if !strings.HasSuffix(d.Destination, "/") {
 		d.Destination += "/"

@@ -253,7 +253,7 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 		one.Name = locator.SafePath(one.Name, one.URL)
 		item := Item{ListEntry: one}
 		if old := known[itemKey(&one)]; names[one.Name] {
-			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this one its own"})
+			item.fail(&errcode.Error{Code: errcode.DestBusy, Message: "another URL of the list has the same name; give this URL another name"})
 		} else if old != nil {
 			item.Versions = old.Versions
 			if (old.pending() || s.InRun(*old)) && old.Checksum == one.Checksum && identify(old.URL) == identify(one.URL) {
@@ -294,7 +294,7 @@ func (s *State) ApplyMaxBytes(sizes, admitted map[int]int64) {
 		if sum+max(0, size) <= s.Spec.MaxBytes {
 			sum += max(0, size)
 		} else if fetched {
-			item.Outcome, item.Err = Skipped, &errcode.Error{Code: errcode.Quota, Message: "the set would have more bytes than it may"}
+			item.Outcome, item.Err = Skipped, &errcode.Error{Code: errcode.Quota, Message: "the set would exceed its size limit; raise --max-bytes"}
 		}
 	}
 }

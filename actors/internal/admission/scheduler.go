@@ -315,7 +315,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case !ok:
 		return ""
 	case s.busy[e.request.Host].After(now):
-		return "the origin " + e.request.Host + " asked to be left alone until " + s.busy[e.request.Host].UTC().Format(time.RFC3339)
+		return "the origin " + e.request.Host + " asked for no requests until " + s.busy[e.request.Host].UTC().Format(time.RFC3339)
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:

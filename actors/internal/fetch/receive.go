@@ -32,7 +32,7 @@ func (r *Run) Receive(buf []byte, received func(n int64)) *errcode.Error {
 		switch {
 		case n == len(buf):
 		case errors.Is(err, io.EOF):
-			return errcode.Errorf(errcode.Reset, "the answer ended before the content did")
+			return errcode.Errorf(errcode.Reset, "the response ended before the end of the file")
 		case err != nil:
 			return asError(err)
 		}

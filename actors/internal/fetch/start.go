@@ -57,7 +57,7 @@ func (s *session) checkStart(resp *backend.Response) *errcode.Error {
 	case resp.Offset == 0:
 		s.setFirstBytes(head)
 	case start != nil && bytes.Equal(*start, head):
-		return errcode.Errorf(errcode.Range, "the server sends the first bytes of the content where those from byte %d on were asked for", resp.Offset)
+		return errcode.Errorf(errcode.Range, "the server sends the start of the file instead of the requested range from byte %d", resp.Offset)
 	}
 	return nil
 }

@@ -203,11 +203,11 @@ func (w *worker) fill(pw storage.PartWriter, offset, size int64) (ended bool, er
 		switch {
 		case readErr == nil && w.resp.Length == content.UnknownSize && pw.Len() < size:
 			if w.Gen.Plan.Size != content.UnknownSize {
-				return false, errcode.Errorf(errcode.Reset, "the answer ended before the content did"), nil
+				return false, errcode.Errorf(errcode.Reset, "the response ended before the end of the file"), nil
 			}
 			return true, nil, nil
 		case readErr == nil && n == 0 && pw.Len() < size:
-			return false, errcode.Errorf(errcode.Reset, "the answer ended before it was complete"), nil
+			return false, errcode.Errorf(errcode.Reset, "the response was cut off"), nil
 		case readErr == nil:
 			continue
 		case errors.Is(readErr, errStoreDue), errors.Is(readErr, ErrNotAvailable):
@@ -262,7 +262,7 @@ func (s *session) openAt(ctx context.Context, offset, length int64) (*backend.Re
 	}
 	if resp.Length == 0 {
 		_ = resp.Body.Close()
-		return nil, errcode.Errorf(errcode.Range, "the answer is empty, %d bytes were asked for", length)
+		return nil, errcode.Errorf(errcode.Range, "the response is empty, but %d bytes were requested", length)
 	}
 	return resp, nil
 }
@@ -275,11 +275,11 @@ func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
 	case remote.IsPage(resp.ContentType) && !s.page:
 		return remote.PageError(resp.Shown.StatusCode)
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != s.Gen.Plan.Size:
-		return errcode.Errorf(errcode.SourceChanged, "the content is not the one this transfer began with")
+		return errcode.Errorf(errcode.SourceChanged, "the file has changed since the transfer started")
 	case change != "":
-		return errcode.Errorf(change, "the answer has another entity tag or encoding than the first one")
+		return errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
 	}
-	return errcode.Errorf(errcode.RangeIgnored, "the server sends everything where a part was asked for")
+	return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
 }
 
 // commit stores a complete part: in the background if the store has it in memory and must send it.

@@ -52,7 +52,7 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 		req.Whole = false
 	case f.owned:
 		return transfer.StoreFailed{Exists: true, Err: &errcode.Error{
-			Code: errcode.DestExists, Message: "the destination exists, and the server does not confirm that it is the beginning of the content",
+			Code: errcode.DestExists, Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
 		}}
 	default:
 		f.log.InfoContext(ctx, "the first bytes are fetched too: the server does not confirm those that are there")

@@ -34,7 +34,7 @@ func (t *job) mustWait(ctx actor.Context) bool {
 func (t *job) decide() link.Decision {
 	answer := t.cfg.decide(&t.state)
 	if answer.Pause == "" && t.state.Spec.WhileAttached && !t.attached(time.Now()) {
-		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: "no client follows it; it goes on when one does"}
+		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: "no client is watching the transfer; it resumes when one does"}
 	}
 	return answer
 }
@@ -48,11 +48,11 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 		}
 	}
 	if c.Cordoned() && !s.LastRanOn(c.Self.Node) {
-		why := "the node " + c.Self.Node + " is cordoned and begins nothing new; uncordon it or another one"
+		why := "the node " + c.Self.Node + " is cordoned and starts no transfers; uncordon it or another node"
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
 	}
 	if spec.Start.After(now) {
-		why := "it is to start at " + link.FormatTime(now.Local(), spec.Start.Local())
+		why := "it is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
 	}
 	return c.Links.Decide(places.Host(s.SourceURL()), spec)

@@ -41,7 +41,7 @@ func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, 
 	store := s.Stores.For(ctx).At(folder)
 	if folder == "" || store == nil {
 		return "", 0, &errcode.Error{
-			Code: errcode.Field, Op: "spool", Message: "this node keeps no content that is to be sent; give the place of a source instead",
+			Code: errcode.Field, Op: "spool", Message: "this node has no spool folder for uploaded content; pass the URL of a source instead",
 		}
 	}
 	url = folder + caller.Qualify(ctx, strings.ToLower(ulid.Make().String()))
@@ -129,7 +129,7 @@ func spoolError(err error) *errcode.Error {
 	if storage.KindOf(err) == "" {
 		e = *record.AsError(err)
 		if e.Code == errcode.Internal || e.Code == errcode.StoreUnavailable {
-			e = errcode.Error{Code: errcode.Reset, Message: "the content did not arrive whole", Err: err}
+			e = errcode.Error{Code: errcode.Reset, Message: "the content arrived incomplete", Err: err}
 		}
 	} else {
 		e = *record.StoreError(err)

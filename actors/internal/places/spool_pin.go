@@ -113,7 +113,7 @@ func pin(ctx context.Context, store storage.ObjectStore, source, field string) (
 	e.Op, e.Field = createOp, field
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		e.Code, e.Message = errcode.SourceMissing, "there is nothing at the source"
+		e.Code, e.Message = errcode.SourceMissing, "the source does not exist"
 	}
 	return request.Pin{}, &e
 }
@@ -133,10 +133,10 @@ func checkContent(spec *request.Spec) *errcode.Error {
 	e := &errcode.Error{Op: createOp, Subject: spec.ID, Field: "size"}
 	switch {
 	case spec.Size >= 0 && size > spec.Size:
-		e.Code, e.Message = errcode.SizeExceeded, fmt.Sprintf("the content has %d bytes, %d were declared", size, spec.Size)
+		e.Code, e.Message = errcode.SizeExceeded, fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
 		return e
 	case spec.Size >= 0 && size < spec.Size:
-		e.Code, e.Message = errcode.SizeShort, fmt.Sprintf("the content has %d bytes, %d were declared", size, spec.Size)
+		e.Code, e.Message = errcode.SizeShort, fmt.Sprintf("the content has %d bytes, but %d were expected", size, spec.Size)
 		return e
 	}
 	return record.CheckSize(spec)

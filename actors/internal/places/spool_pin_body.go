@@ -36,7 +36,7 @@ func (s *Spool) PinBody(ctx context.Context, spec *request.Spec) error {
 	e := record.AsError(err)
 	e.Op, e.Field = "create transfer", "bodySource"
 	if storage.KindOf(err) == storage.ErrNotFound {
-		e.Code, e.Message = errcode.Body, "there is nothing at the place of the body"
+		e.Code, e.Message = errcode.Body, "the file with the request body does not exist"
 	}
 	return e
 }

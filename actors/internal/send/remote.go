@@ -82,7 +82,7 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 	case change == errcode.SourceChanged, resp.Size >= 0 && resp.Size != req.Size:
 		err = errcode.Errorf(errcode.SourceChanged, "the content has changed since its first bytes were read")
 	case change != "":
-		err = errcode.Errorf(change, "the response has another entity tag or encoding than the first one")
+		err = errcode.Errorf(change, "the response has a different ETag or encoding than the first response")
 	case resp.Offset != offset || offset == 0 && resp.Validator.Empty():
 		err = errcode.Errorf(errcode.RangeIgnored, "the server does not send the requested range of the recorded version")
 	default:

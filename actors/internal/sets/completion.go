@@ -16,6 +16,7 @@ import (
 	"godwit/transfer"
 	"godwit/transfer/completion"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 )
 
 // MemberCheckInterval is how often a completion group checks its members, in case a report was
@@ -300,7 +301,7 @@ func (l *completionLogic) onResult(ctx actor.Context, msg any) {
 func completionNotFound(id string) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.CompletionNotFound, Op: "find completion group", Subject: id,
-		Message: "there is no completion group with this id",
+		Message: "there is no completion group with the ID " + namespace.Plain(id),
 	}
 }
 
@@ -308,11 +309,11 @@ func completionNotFound(id string) *errcode.Error {
 func notEnded(s *completion.State) *errcode.Error {
 	e := &errcode.Error{
 		Code: errcode.State, Op: "create completion group", Subject: s.Spec.ID, Field: "id",
-		Message: "the group of this id has not ended yet; wait for it (godwit completion wait " + s.Spec.ID + "), or take another id",
+		Message: "the completion group has not ended yet; wait for it (godwit completion wait " + s.Spec.ID + "), or choose another ID",
 	}
 	if s.Phase == completion.PhaseTriggered {
 		e.Message = "the members of this group have ended, but its task has not succeeded yet (godwit task show " + s.TaskID +
-			"); to give that up: godwit task cancel " + s.TaskID
+			"); to cancel the task: godwit task cancel " + s.TaskID
 	}
 	return e
 }
@@ -320,6 +321,6 @@ func notEnded(s *completion.State) *errcode.Error {
 func entityConflict(what, id string) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.IDConflict, Op: "create " + what, Subject: id, Field: "id",
-		Message: "there is another " + what + " with this id that asks for something else",
+		Message: "there is another " + what + " with this ID and different settings",
 	}
 }

@@ -142,7 +142,7 @@ func (d *Deliverer) send(ctx context.Context, to request.Webhook, how task.Hook,
 func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	if d.Actions.Run == nil {
 		out.Attempt.Err = &errcode.Error{
-			Code: errcode.Command, Op: "run", Subject: t.Spec.Command, Message: "this node's configuration does not name the command",
+			Code: errcode.Command, Op: "run", Subject: t.Spec.Command, Message: "the node's configuration has no command named " + t.Spec.Command,
 		}
 		return
 	}
@@ -233,7 +233,7 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 	}
 	if !ok {
 		out.Attempt.Err = &errcode.Error{
-			Code: errcode.Channel, Op: "send", Subject: t.Spec.Channel, Message: "this node's configuration does not name the channel",
+			Code: errcode.Channel, Op: "send", Subject: t.Spec.Channel, Message: "the node's configuration has no channel named " + t.Spec.Channel,
 		}
 		return
 	}

@@ -141,7 +141,7 @@ func (d *Deliverer) groupOf(ctx context.Context, t *task.State) (*Completion, []
 func replaced(t *task.State) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.CompletionNotFound, Op: "run task", Subject: t.ID,
-		Message: "completion group " + t.CompletionGroup + " was made again since; what this task was to tell of is gone",
+		Message: "completion group " + t.CompletionGroup + " has been replaced, so the members that this task reports are gone",
 	}
 }
 

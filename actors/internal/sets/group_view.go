@@ -6,6 +6,7 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
 	"godwit/transfer/group"
+	"godwit/transfer/namespace"
 )
 
 // maxOrderShown is the limit for members in Order.
@@ -25,7 +26,7 @@ func (l *groupLogic) shown() *clusterpb.GroupState {
 }
 
 func groupNotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.GroupNotFound, Op: "find group", Subject: name, Message: "there is no transfer group with this name"}
+	return &errcode.Error{Code: errcode.GroupNotFound, Op: "find group", Subject: name, Message: "there is no transfer group named " + namespace.Plain(name)}
 }
 
 func staleGroup(name string) *errcode.Error {

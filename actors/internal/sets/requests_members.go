@@ -129,7 +129,7 @@ func (s *Requests) decided(ctx context.Context, t *transfer.State, op string) er
 		return nil
 	}
 	return &errcode.Error{
-		Code: errcode.State, Op: op, Subject: t.Spec.ID, Message: "completion group " + id + " counts it and has not fired yet",
+		Code: errcode.State, Op: op, Subject: t.Spec.ID, Message: "completion group " + id + " includes the transfer and has not triggered its task yet",
 	}
 }
 
@@ -140,7 +140,7 @@ func closed(op, subject, id string, phase completion.Phase) *errcode.Error {
 		Message: "completion group " + id + " is enabled and takes no more members",
 	}
 	if phase.Ended() {
-		e.Message = "completion group " + id + " is over; make it again with 'godwit completion create " + id + " --again'"
+		e.Message = "completion group " + id + " has ended; replace it with 'godwit completion create " + id + " --again'"
 	}
 	return e
 }

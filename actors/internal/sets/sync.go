@@ -17,6 +17,7 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer/errcode"
+	"godwit/transfer/namespace"
 	"godwit/transfer/schedule"
 	"godwit/transfer/tree"
 )
@@ -135,7 +136,7 @@ func (l *syncLogic) stopped(ctx actor.Context) {
 }
 
 func syncNotFound(name string) *errcode.Error {
-	return &errcode.Error{Code: errcode.SyncNotFound, Op: "find sync", Subject: name, Message: "there is no sync with this name"}
+	return &errcode.Error{Code: errcode.SyncNotFound, Op: "find sync", Subject: name, Message: "there is no sync named " + namespace.Plain(name)}
 }
 
 func (l *syncLogic) refuse(code errcode.Code, why string) *errcode.Error {

@@ -141,7 +141,7 @@ func (w *warmWork) list(ctx context.Context) (_ []warm.ListEntry, warnings []str
 	}
 	entries := parsed.Entries
 	if len(entries) == 0 {
-		return nil, nil, listError("it names no URL")
+		return nil, nil, listError("it contains no URL")
 	}
 	list := make([]warm.ListEntry, len(entries))
 	for i, e := range entries {

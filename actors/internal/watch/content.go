@@ -43,7 +43,7 @@ func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Durati
 		switch {
 		case state.Spec.Direction == request.Upload:
 			e := noResult(state)
-			e.Message = "an upload has no content of its own; what it sends lies at its source"
+			e.Message = "an upload has no content to read; read its source instead"
 			return content, e
 		case state.Phase == transfer.PhaseCompleted:
 			store, name := h.cfg.Destination(ctx, &state.Spec)

@@ -54,7 +54,7 @@ func noResult(s *transfer.State) *errcode.Error {
 	}
 	return &errcode.Error{
 		Code: errcode.NoResult, Op: "read transfer", Subject: s.Spec.ID,
-		Message: "it has no result: it is " + s.Phase.Status(),
+		Message: "there is nothing to read: the transfer is " + s.Phase.Status(),
 	}
 }
 
@@ -69,7 +69,7 @@ func beyondEnd(s *transfer.State, size int64) *errcode.Error {
 func changedContent(id string) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.SourceChanged, Op: "read transfer", Subject: id,
-		Message: "the transfer began again after bytes of it were read",
+		Message: "the transfer started over while it was being read",
 	}
 }
 

@@ -38,7 +38,7 @@ func (f Folder) ResolveAs(dest, name string) (string, error) {
 	case scheme.HasBuckets():
 		return locator.ObjectURL(object(rest, name)), nil
 	case scheme.TakesHTTPOptions():
-		return "", failure.Usagef("DEST must not be a web address; to download several files give them with -i, one a line")
+		return "", failure.Usagef("DEST must not be a web address; to download several files list them with -i, one per line")
 	default:
 		return "", failure.Usagef("DEST is a path, file:///path or s3://bucket/key, not %s://", terminal.Printable(prefix))
 	}

@@ -19,7 +19,7 @@ import (
 // Causes of the end of a command's context.
 var (
 	ErrInterrupted = errors.New("interrupted")
-	ErrTimedOut    = errors.New("the time to wait is over")
+	ErrTimedOut    = errors.New("timed out")
 )
 
 // WithTimeout bounds a command by its --timeout, 0 for none.
@@ -27,8 +27,14 @@ func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, c
 	if timeout <= 0 {
 		return ctx, func() {}
 	}
-	return context.WithTimeoutCause(ctx, timeout, ErrTimedOut)
+	return context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 }
+
+// timeoutError is ErrTimedOut with the duration.
+type timeoutError time.Duration
+
+func (e timeoutError) Error() string { return "timed out after " + time.Duration(e).String() }
+func (e timeoutError) Unwrap() error { return ErrTimedOut }
 
 // StoppedWaiting reports whether an error only says that a command was interrupted or timed out.
 func StoppedWaiting(err error) bool {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,7 +11,10 @@ import (
 	"godwit/transfer/locator"
 )
 
-// UnknownCommand names the nearest commands.
+// maxSuggestions is how many similar commands an error names.
+const maxSuggestions = 2
+
+// UnknownCommand returns the error for a word that is not a subcommand, with the most similar ones.
 func UnknownCommand(cmd *cobra.Command, word string) error {
 	cmd.SuggestionsMinimumDistance = 2
 	var near []string
@@ -18,18 +22,24 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 		near = append(near, cmd.CommandPath()+" "+s)
 	}
 	for _, group := range cmd.Commands() {
-		if sub, _, err := group.Find([]string{word}); err == nil && sub != group {
+		switch sub, _, err := group.Find([]string{word}); {
+		case err != nil || sub == group:
+		case group.Name() == "transfer": // the likeliest meaning of "godwit pause"
+			near = slices.Insert(near, 0, sub.CommandPath())
+		default:
 			near = append(near, sub.CommandPath())
 		}
 	}
-	hint := ""
+	hint := fmt.Sprintf("see '%s --help'", cmd.CommandPath())
 	switch {
 	case locator.SchemeOf(word).HasHost():
-		hint = fmt.Sprintf("; to download it: %s get URL", cmd.CommandPath())
+		hint = fmt.Sprintf("to download it, use '%s get URL'", cmd.Root().Name())
+	case cmd.Name() == "completion" && slices.Contains([]string{"bash", "zsh", "fish", "powershell"}, word):
+		hint = fmt.Sprintf("for shell completion, use '%s completion-script %s'", cmd.Root().Name(), word)
 	case len(near) > 0:
-		hint = fmt.Sprintf("; did you mean '%s'?", strings.Join(near, "' or '"))
+		hint = fmt.Sprintf("did you mean '%s'?", strings.Join(near[:min(len(near), maxSuggestions)], "' or '"))
 	}
-	return failure.Usagef("unknown command %q%s; see '%s --help'", word, hint, cmd.CommandPath())
+	return failure.Usagef("unknown command %q; %s", word, hint)
 }
 
 // Group makes a command that only holds others.
@@ -55,7 +65,7 @@ func Arguments(least, most int) cobra.PositionalArgs {
 		case len(args) < least:
 			return failure.Usagef("an argument is missing: %s", cmd.UseLine())
 		case most >= 0 && len(args) > most:
-			return failure.Usagef("%q is too much: %s", args[most], cmd.UseLine())
+			return failure.Usagef("unexpected argument %q; usage: %s", args[most], cmd.UseLine())
 		}
 		return nil
 	}

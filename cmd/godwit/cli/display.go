@@ -29,7 +29,7 @@ func (a *App) NewDisplay(q Verbosity, expected int) progress.Display {
 	case q.NoProgress:
 		return &progress.Silent{Notes: a.Stderr, Errors: a.Stderr}
 	case IsTerminal(a.Stderr):
-		return progress.NewBars(a.Stderr, expected)
+		return progress.NewBars(a.Stderr, a.Columns(a.Stderr), expected)
 	default:
 		return progress.NewLines(a.Stderr, expected, progress.LineInterval, time.Now)
 	}

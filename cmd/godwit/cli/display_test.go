@@ -20,7 +20,7 @@ func TestSilenceNamesAFullDisk(t *testing.T) {
 	d.Show(&pb.Transfer{Id: "a", Status: pb.Transfer_RUNNING})
 	d.Show(full)
 	d.Show(full)
-	if got := errors.String(); strings.Count(got, "no space left") != 1 || !strings.Contains(got, "Make room") {
+	if got := errors.String(); strings.Count(got, "no space left") != 1 || !strings.Contains(got, "Free up space") {
 		t.Errorf("said %q", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"godwit/client"
@@ -41,22 +42,21 @@ var outcomes = map[string]outcome{
 	client.CodeInvalid:        {exit: 2},
 	client.CodeInterrupted:    {exit: 130},
 	client.CodeCanceled:       {exit: 1},
-	client.CodeUnreachable:    {6, "Check that the server runs and that its address is right: host, port, and http:// or https://."},
-	client.CodeNotReady:       {1, "A node that starts or stops is ready soon or gone; one that drains is until 'godwit node uncordon'."},
-	client.CodeAuth:           {3, "Name a file that holds a token of this server with --api-token-file, and a certificate with --tls-cert and --tls-key where it asks for one."},
-	client.CodeIncompatible:   {6, "Check the address: what answers there is no godwit, or another version."},
+	client.CodeUnreachable:    {6, "Check that the godwit service is running, and the scheme, host and port of --server."},
+	client.CodeNotReady:       {1, "Wait if the node is starting. A drained node becomes ready after 'godwit node uncordon'."},
+	client.CodeAuth:           {3, "Pass a token with --api-token-file, and a certificate with --tls-cert and --tls-key if the service requires one."},
+	client.CodeIncompatible:   {6, "Check --server: the server there is not godwit, or runs another version."},
 }
 
-func outcomeOf(code string) outcome {
+func outcomeOf(code, message string) outcome {
 	if known, ok := outcomes[code]; ok {
 		return known
 	}
-	info := errcode.Code(code).Info()
-	return outcome{info.Exit, info.Advice}
+	return outcome{errcode.Code(code).Info().Exit, errcode.Code(code).AdviceFor(message)}
 }
 
 // ExitOf derives the exit code from a stable code.
-func ExitOf(code string) int { return outcomeOf(code).exit }
+func ExitOf(code string) int { return outcomeOf(code, "").exit }
 
 // adviceError is an error with advice that fits better than that of its code.
 type adviceError struct {
@@ -68,6 +68,14 @@ func (a *adviceError) Unwrap() error { return a.error }
 
 // WithAdvice replaces the advice that the code of an error has.
 func WithAdvice(err error, advice string) error { return &adviceError{err, advice} }
+
+// codelessError is an error whose code is printed only in JSON.
+type codelessError struct{ error }
+
+func (c codelessError) Unwrap() error { return c.error }
+
+// WithoutCode keeps the code of an error out of text output, where it would mislead.
+func WithoutCode(err error) error { return codelessError{err} }
 
 // WithLocation adds to an error where in a list or a form it occurred.
 func WithLocation(err error, where string) error {
@@ -84,23 +92,26 @@ func adviceOf(err error, m *pb.Error) string {
 		return better.advice
 	}
 	if m.GetCode() == client.CodeUnreachable && strings.Contains(m.GetMessage(), "certificate required") {
-		return "The server asks for a certificate: name yours with --tls-cert and --tls-key."
+		return "The service requires a client certificate: pass it with --tls-cert and --tls-key."
 	}
 	if m.GetCode() == client.CodeUnreachable && strings.Contains(m.GetMessage(), "certificate") {
-		return "Name the authority that the server's certificate comes from with --tls-ca."
+		return "Pass the CA that signed the service's certificate with --tls-ca."
 	}
-	return outcomeOf(m.GetCode()).advice
+	return outcomeOf(m.GetCode(), m.GetMessage()).advice
 }
 
 // Describe converts any error of a command to an error of the API.
 func Describe(err error) *pb.Error {
 	var own *failure.Error
+	var expired timeoutError
 	var remote *client.Error
 	var local *errcode.Error
 	var config *config.Error
 	switch {
 	case errors.As(err, &own) && own.Code == failure.CodeTimedOut:
 		return &pb.Error{Code: own.Code, Message: own.Message, Retryable: true}
+	case errors.As(err, &expired):
+		return &pb.Error{Code: failure.CodeTimedOut, Message: expired.Error(), Retryable: true}
 	case errors.Is(err, ErrTimedOut):
 		return &pb.Error{Code: failure.CodeTimedOut, Message: ErrTimedOut.Error(), Retryable: true}
 	case errors.Is(err, ErrInterrupted), errors.Is(err, context.Canceled):
@@ -108,7 +119,7 @@ func Describe(err error) *pb.Error {
 	case errors.As(err, &own):
 		return &pb.Error{Code: own.Code, Message: own.Message}
 	case errors.As(err, &remote):
-		return &pb.Error{Code: remote.Code, Field: remote.Field, Message: remote.Message, Retryable: remote.Retryable}
+		return &pb.Error{Code: remote.Code, Field: remote.Field, Message: withID(remote), Retryable: remote.Retryable}
 	case errors.As(err, &local):
 		return &pb.Error{Code: string(local.Code), Field: local.Field, Message: local.Message, Retryable: local.Code.Retryable()}
 	case errors.As(err, &config):
@@ -116,6 +127,15 @@ func Describe(err error) *pb.Error {
 	default:
 		return &pb.Error{Code: client.CodeInternal, Message: err.Error()}
 	}
+}
+
+// withID returns the message of an error about the state of an object, with the ID of that object.
+func withID(e *client.Error) string {
+	aboutState := []errcode.Code{errcode.State, errcode.Stale, errcode.IDConflict, errcode.NoResult, errcode.Paused, errcode.Offset}
+	if slices.Contains(aboutState, errcode.Code(e.Code)) && e.ID != "" && !slices.Contains(strings.Fields(e.Message), e.ID) {
+		return e.ID + ": " + e.Message
+	}
+	return e.Message
 }
 
 // ReportError writes the error, if there is one, and returns the exit code.
@@ -129,18 +149,18 @@ func (a *App) ReportError(err error) int {
 		fmt.Fprintln(a.Stderr, CompactJSON(m))
 		return ExitOf(m.GetCode())
 	}
-	a.printError(m, adviceOf(err, m))
+	a.printError(m, adviceOf(err, m), !errors.As(err, new(codelessError)))
 	return ExitOf(m.GetCode())
 }
 
 // printError writes an error as text: message, code, and advice.
-func (a *App) printError(m *pb.Error, advice string) {
+func (a *App) printError(m *pb.Error, advice string, withCode bool) {
 	message := m.GetMessage()
 	if message == "" {
 		message = "failed"
 	}
 	fmt.Fprintf(a.Stderr, "godwit: %s", terminal.Printable(message))
-	if m.GetCode() != failure.CodeUsage && m.GetCode() != failure.CodeInterrupted {
+	if withCode && m.GetCode() != failure.CodeUsage && m.GetCode() != failure.CodeInterrupted {
 		fmt.Fprintf(a.Stderr, " [%s]", terminal.Printable(m.GetCode()))
 	}
 	fmt.Fprintln(a.Stderr)

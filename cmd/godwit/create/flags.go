@@ -99,7 +99,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.Lookup("recoverable").DefValue = "" // not "[]"
 	fs.StringVar(&f.resolver, "resolver", "", "after a --recoverable status, request a new URL or headers from this `URL`")
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs requests to --resolver (default: a new secret)")
-	fs.DurationVar(&f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
+	option.DurationVar(fs, &f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
 	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
 	fs.Var(&f.totalRate, "total-rate", "maximum bytes per second for all files together, or a schedule")
 	f.start.Add(fs)

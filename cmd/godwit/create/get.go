@@ -105,6 +105,7 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
 	g.addFileFlags(cmd)
 	g.spec.add(cmd)
 	g.Add(cmd)
+	addCurlFlags(cmd, &g.Quiet.Quiet)
 	return cmd
 }
 
@@ -173,7 +174,7 @@ func (g *getCommand) download(ctx context.Context, args []string) error {
 func (g *getCommand) resolveIfExists() error {
 	switch {
 	case g.OnlyNewer && g.spec.ifExists != "" && g.spec.ifExists != "overwrite":
-		return failure.Usagef("--if-newer replaces what exists; it does not go with --if-exists %s", g.spec.ifExists)
+		return failure.Usagef("--if-newer replaces an existing file; it cannot be combined with --if-exists %s", g.spec.ifExists)
 	case g.OnlyNewer:
 		g.spec.ifExists = "overwrite"
 	}
@@ -273,7 +274,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 	case len(args) == 0:
 		return nil, failure.Usagef("an argument is missing: godwit get URL... [DEST]")
 	case len(args) > 1 && (g.spec.id != "" || g.out != "" || len(g.checksum) > 0 || len(g.spec.mirrors) > 0):
-		return nil, failure.Usagef("--id, --out, --checksum and --mirror belong to one download; there are %d URLs", len(args))
+		return nil, failure.Usagef("--id, --out, --checksum and --mirror apply to a single download; there are %d URLs", len(args))
 	case len(args) > 1 && dest != "" && !strings.HasSuffix(dest, "/"):
 		dest += "/"
 	}
@@ -284,7 +285,7 @@ func (g *getCommand) entries(args []string) ([]manifest.Entry, error) {
 		case (locator.SchemeOf(arg).HasBuckets() || locator.SchemeOf(arg).ServesFiles()) && locator.NamesFolder(arg):
 			return nil, failure.Usagef("%s is a folder; name a file in it, or download all its files with get -r", locator.ShownLocation(arg))
 		case i > 0 && !isSource(arg):
-			return nil, failure.Usagef("%q is no URL; a destination comes last", arg)
+			return nil, failure.Usagef("%q is not a URL; a destination comes last", arg)
 		case i == 0 && address.IsFile(arg):
 			return nil, failure.Usagef("%s is a file here, not a URL; a list of URLs is given with -i %s", arg, arg)
 		case !isSource(arg) && len(args) > 1:

@@ -38,6 +38,14 @@ func (g *getCommand) resolveChecksum() error {
 	return nil
 }
 
+// shownDocument returns the path of a document, or its URL without secrets.
+func shownDocument(place string) string {
+	if isSource(place) {
+		return locator.ShownLocation(place)
+	}
+	return place
+}
+
 // requireChecksumFile adds the checksums of --checksum-file to those that downloads must have.
 func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session, all []*downloadRequest) error {
 	if g.sums == "" || len(all) == 0 {
@@ -60,9 +68,9 @@ func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session
 			o.required = append(slices.Clone(o.required), sums.Strongest())
 			o.listed = slices.Concat(o.listed, sums)
 		case len(o.required) > 0 || len(o.entry.Checksums) > 0 && !o.fromMetalink:
-			g.warn("the file of checksums lacks some downloads; these are checked against their own checksums only")
+			g.warn("the checksum file has no entry for some downloads; these are verified against their own checksums only")
 		default:
-			return &failure.Error{Code: string(errcode.Checksum), Message: "the file of checksums has none for " + o.name()}
+			return &failure.Error{Code: string(errcode.Checksum), Message: shownDocument(g.sums) + " has no entry for " + o.name()}
 		}
 	}
 	return nil

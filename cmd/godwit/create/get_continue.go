@@ -15,16 +15,16 @@ func (g *getCommand) continueFrom(all []*downloadRequest) error {
 	case g.partial == "":
 		return nil
 	case len(g.Target.Servers) > 0:
-		return failure.Usagef("--continue-from names a file of this machine, which a server does not read; leave --server out")
+		return failure.Usagef("--continue-from names a file of this machine, which a server does not read; omit --server")
 	case len(all) != 1 || g.input != "":
-		return failure.Usagef("--continue-from belongs to one download")
+		return failure.Usagef("--continue-from applies to a single download")
 	}
 	info, err := os.Stat(g.partial)
 	if err != nil {
 		return failure.Unreadable("--continue-from", err)
 	}
 	if !info.Mode().IsRegular() {
-		return failure.Usagef("--continue-from names a file; %s is none", terminal.Printable(g.partial))
+		return failure.Usagef("--continue-from: %s is not a regular file", terminal.Printable(g.partial))
 	}
 	folder, err := address.CurrentFolder()
 	if err != nil {

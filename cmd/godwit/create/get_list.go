@@ -48,11 +48,11 @@ func (g *getCommand) readList(args []string) ([]*downloadRequest, error) {
 	case len(args) > 1 || len(args) == 1 && (locator.SchemeOf(args[0]).HasHost() || args[0] == "-"):
 		return nil, failure.Usagef("with --input-file only a folder may follow: godwit get -i FILE [FOLDER]")
 	case g.spec.id != "" || g.out != "":
-		return nil, failure.Usagef("--id and --out name one download; they do not go with --input-file")
+		return nil, failure.Usagef("--id and --out name one download; they cannot be combined with --input-file")
 	case len(g.checksum) > 0:
-		return nil, failure.Usagef("a checksum belongs to one download; write it into the input file, or name a file of checksums with --checksum-file")
+		return nil, failure.Usagef("a checksum applies to a single download; write it into the input file, or pass a checksum file with --checksum-file")
 	case len(g.spec.mirrors) > 0:
-		return nil, failure.Usagef("a mirror belongs to one download; write it into the input file, after a tab")
+		return nil, failure.Usagef("a mirror applies to a single download; write it into the input file, after a tab")
 	}
 	if len(args) == 1 {
 		g.folder, g.folderGiven = args[0], true
@@ -149,7 +149,7 @@ func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error
 		return nil, failure.Usagef("line %d: a download of a list cannot go to standard output", list.Entries[i].Line)
 	}
 	if len(list.Entries) == 0 && !g.Quiet.Quiet {
-		g.warn("the list names no download")
+		g.warn("the list contains no URLs")
 	}
 	all, err := g.requests(list.Entries)
 	if err != nil {
@@ -208,11 +208,11 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 			writers[key] = o
 			kept = append(kept, o)
 		case first.transfer.GetId() != o.transfer.GetId():
-			what, how := "lines", "write another name behind one of the URLs, after a tab"
+			what, how := "lines", "add a tab and another name to one of the lines"
 			if g.input == "" {
 				what, how = "URLs", "get them one by one, with a DEST"
 			}
-			return nil, failure.Usagef("%s %d and %d are both to become %s; %s", what, first.entry.Line, o.entry.Line, address.Printable(to), how)
+			return nil, failure.Usagef("%s %d and %d have the same destination %s; %s", what, first.entry.Line, o.entry.Line, address.Printable(to), how)
 		default:
 			if err := g.merge(first, o); err != nil {
 				return nil, err

@@ -115,7 +115,7 @@ func (g *getCommand) metalinkFiles(saved []byte, outer manifest.Entry) ([]manife
 	}
 	files := list.Entries
 	if len(files) > 1 && (g.spec.id != "" || len(g.checksum)+len(outer.Checksums)+len(outer.Mirrors) > 0 || outer.Size > 0) {
-		return nil, failure.Usagef("an id, a checksum, a size and a mirror belong to one download; the Metalink has %d files. --checksum-file checks several", len(files))
+		return nil, failure.Usagef("an id, a checksum, a size and a mirror apply to a single download; the Metalink has %d files. --checksum-file checks several", len(files))
 	}
 	own := slices.DeleteFunc(slices.Clone(outer.Mirrors), isMetalink)
 	if len(own) < len(outer.Mirrors) {

@@ -50,7 +50,7 @@ func (f *networkFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.cookieFile, "load-cookies", "", "read cookies from this `file`, as written by curl -c or wget --save-cookies")
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server")
-	fs.DurationVar(&f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
+	option.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
 	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP (default: the keys that ssh uses), or for --cert (default: the --cert file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
 	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
@@ -69,14 +69,14 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 		// Without --server, --tls-ca can only be meant for the server of the URL.
 		f.caFile = cmp.Or(f.caFile, t.CAFile)
 		if t.CertFile != "" {
-			fmt.Fprintln(a.Stderr, "godwit: --tls-cert is for --server, and of no use without; for the URL's server there is --cert")
+			fmt.Fprintln(a.Stderr, "godwit: --tls-cert has no effect without --server; for the file server, use --cert")
 		}
 	}
 	if f.insecure {
-		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls checks no certificate: whoever is in between can read and change everything")
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --insecure-tls disables certificate verification: anyone on the network path can read and change everything")
 	}
 	if f.proxyInsecure {
-		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: whoever is in between can read its password")
+		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: anyone on the network path can read its password")
 	}
 	if f.cookieFile != "" {
 		if f.cookies, err = login.ReadCookies("--load-cookies", f.cookieFile); err != nil {

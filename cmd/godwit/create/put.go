@@ -316,7 +316,7 @@ func checkSource(path string) error {
 		}
 	case !info.Mode().IsRegular():
 		return &failure.Error{
-			Code: string(errcode.PathInvalid), Message: path + " is no regular file", Advice: "Pipe it: godwit put - URL.",
+			Code: string(errcode.PathInvalid), Message: path + " is not a regular file", Advice: "Pipe it: godwit put - URL.",
 		}
 	}
 	f, err := os.Open(path)
@@ -337,7 +337,7 @@ func readPresigned(file string) (*pb.Presigned, error) {
 	}
 	p := &pb.Presigned{}
 	if err := protojson.Unmarshal([]byte(text), p); err != nil {
-		return nil, failure.Usagef("--presigned: the file is no JSON with partUrls, completeUrl, abortUrl and objectUrl")
+		return nil, failure.Usagef("--presigned: the file is not JSON with partUrls, completeUrl, abortUrl and objectUrl")
 	}
 	return p, nil
 }
@@ -348,5 +348,5 @@ func (p *putCommand) adviseLocalFile(err error) error {
 	if len(p.Target.Servers) == 0 || p.from != nil || code != string(errcode.PathDenied) && code != string(errcode.SourceMissing) {
 		return err
 	}
-	return cli.WithAdvice(err, "Name a file of the server, below one of its file roots; or send one of this machine: godwit put - URL < FILE")
+	return cli.WithAdvice(err, "With --server, SRC is a path on the server. To upload a local file: godwit put - URL < FILE")
 }

@@ -39,7 +39,7 @@ func (f *uploadFlags) makeForm(stdin io.Reader, local bool) (*pb.Form, error) {
 func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	name, rest, found := strings.Cut(text, "=")
 	if !found {
-		return nil, failure.Usagef("it is written name=value, name=@path or name=<path")
+		return nil, failure.Usagef("write name=value, name=@path or name=<path")
 	}
 	part := &pb.FormPart{Name: name}
 	kind, rest := cutKind(rest)
@@ -146,7 +146,7 @@ func readUTF8(flag string, r io.Reader) (string, error) {
 	case len(text) > maxTextFile:
 		return "", failure.Usagef("%s: the file has more than %s", flag, terminal.Bytes(maxTextFile))
 	case !utf8.Valid(text):
-		return "", failure.Usagef("%s: the file is no text in UTF-8", flag)
+		return "", failure.Usagef("%s: the file is not UTF-8 text", flag)
 	}
 	return string(text), nil
 }

@@ -109,13 +109,13 @@ func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 		}
 		if entry.IsDir() {
 			if absolute, err := filepath.Abs(file); err == nil && absolute == dataFolder {
-				fmt.Fprintf(p.App.Stderr, "%s is left out: it is godwit's data folder\n", terminal.Printable(file))
+				fmt.Fprintf(p.App.Stderr, "%s is skipped: it is godwit's data folder\n", terminal.Printable(file))
 				return fs.SkipDir
 			}
 			return nil
 		}
 		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
-			fmt.Fprintf(p.App.Stderr, "%s is left out: it is no regular file\n", terminal.Printable(file))
+			fmt.Fprintf(p.App.Stderr, "%s is skipped: it is not a regular file\n", terminal.Printable(file))
 			return nil
 		}
 		name, err := filepath.Rel(place, file)
@@ -156,13 +156,13 @@ func (p *putCommand) requests(args []string) ([]*pb.Transfer, error) {
 	case !folder:
 		return nil, failure.Usagef("several files go to a folder: end the URL with a slash")
 	case len(files) > 1 && (p.spec.id+p.spec.checksum+p.spec.key+p.spec.presigned != "" || slices.Contains(sources, fromStdin)):
-		return nil, failure.Usagef("--id, --checksum, --idempotency-key, --presigned and standard input belong to one upload; there are %d files", len(files))
+		return nil, failure.Usagef("--id, --checksum, --idempotency-key, --presigned and standard input apply to a single upload; there are %d files", len(files))
 	}
 	var all []*pb.Transfer
 	writers := map[string]string{}
 	for _, file := range files {
 		if first, taken := writers[file.name]; taken && first != file.source {
-			return nil, failure.Usagef("%s and %s are both to become %s; send them one by one, or give another name in a list (-i)",
+			return nil, failure.Usagef("%s and %s have the same destination %s; send them one by one, or give another name in a list (-i)",
 				terminal.Printable(first), terminal.Printable(file.source), terminal.Printable(file.name))
 		} else if taken {
 			continue

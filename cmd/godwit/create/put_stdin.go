@@ -26,7 +26,7 @@ func (p *putCommand) spool(ctx context.Context, s *session.Session, t *pb.Transf
 	k.clearLine()
 	if err != nil {
 		if cli.StoppedWaiting(err) && !p.Quiet.Quiet && p.App.Format != cli.JSON {
-			fmt.Fprintln(p.App.Stderr, "Nothing was sent: standard input had not come to its end.")
+			fmt.Fprintln(p.App.Stderr, "Nothing was sent: standard input had not ended.")
 		}
 		return err
 	}
@@ -56,7 +56,7 @@ func (k *spoolReader) Read(p []byte) (int, error) {
 		every, end = progress.BarInterval, "\r"
 	}
 	if now := k.now(); now.Sub(k.lastPrint) >= every {
-		fmt.Fprintf(k.w, "standard input: %10s kept, to be sent when it ends%s", terminal.Bytes(k.n), end)
+		fmt.Fprintf(k.w, "standard input: %10s buffered; the upload starts at the end of the input%s", terminal.Bytes(k.n), end)
 		k.lastPrint, k.printed = now, true
 	}
 	return n, err

@@ -91,6 +91,7 @@ var flagScopes = map[string][]condition{
 	"no-start": {{notStdout.holds, "with standard output as the destination, which starts the download", true}},
 
 	// The command.
+	"location": nil, "fail": nil, "silent": nil, "show-error": nil,
 	"server": nil, "quiet": nil, "no-progress": nil,
 	"output":         {notStdout},
 	"data-dir":       {withoutServer},

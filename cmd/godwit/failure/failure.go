@@ -55,11 +55,11 @@ func Usagef(format string, args ...any) error {
 
 // Unreadable says which flag named a file that cannot be read.
 func Unreadable(flag string, err error) error {
-	name := ""
+	name := "the file"
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {
-		name = terminal.Printable(path.Path) + ": "
+		name = terminal.Printable(path.Path)
 	}
-	return &Error{Code: CodeUnreadable, Message: fmt.Sprintf("%s: the file cannot be read: %s%s", flag, name, Reason(err)), Err: err}
+	return &Error{Code: CodeUnreadable, Message: fmt.Sprintf("%s: %s cannot be read: %s", flag, name, Reason(err)), Err: err}
 }
 
 // Reason returns the text of a system error without the operation and the path.

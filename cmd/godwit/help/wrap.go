@@ -3,6 +3,7 @@ package help
 import (
 	"regexp"
 	"strings"
+	"sync"
 	"unicode/utf8"
 )
 
@@ -17,7 +18,7 @@ func (p page) text(width int) string {
 	var blocks []string
 	for _, paragraph := range p.paragraphs {
 		if !strings.HasPrefix(paragraph, " ") { // an indented paragraph is a table
-			paragraph = strings.Join(wrap(strings.Fields(paragraph), width), "\n")
+			paragraph = strings.Join(wrap(wordsOf(paragraph), width), "\n")
 		}
 		blocks = append(blocks, paragraph)
 	}
@@ -59,7 +60,7 @@ func tables(sections []section, width int) (blocks []string) {
 			if n := utf8.RuneCountInString(r.name); n <= nameWidth {
 				gap = strings.Repeat(" ", nameWidth-n+2)
 			}
-			block += "\n  " + r.name + gap + strings.Join(wrap(strings.Fields(r.description), width-nameWidth-4), indent)
+			block += "\n  " + r.name + gap + strings.Join(wrap(wordsOf(r.description), width-nameWidth-4), indent)
 		}
 		blocks = append(blocks, block)
 	}
@@ -69,13 +70,20 @@ func tables(sections []section, width int) (blocks []string) {
 // wrapCommand breaks a command line with backslashes, so that it can still be pasted into a shell.
 // A flag stays with its value, and quoted text stays whole.
 func wrapCommand(command string, width int) string {
-	const word = `(?:'[^']*'|"[^"]*"|\S)+`
-	words := regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:`+word+`)?|`+word).FindAllString(command, -1)
+	const shellWord = `(?:'[^']*'|"[^"]*"|\S)+`
+	words := regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:`+shellWord+`)?|`+shellWord).FindAllString(command, -1)
 	if line := strings.Join(words, " "); utf8.RuneCountInString(line) <= width {
 		return line
 	}
 	return strings.Join(wrap(words, width-4), " \\\n    ")
 }
+
+// wordsOf splits a text at spaces, but keeps a quoted command whole.
+func wordsOf(text string) []string {
+	return word().FindAllString(strings.ReplaceAll(text, "\n", " "), -1)
+}
+
+var word = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`'godwit [^']{1,28}'\S*|\S+`) })
 
 // wrap fills lines with words. A word that is longer than the width gets a line of its own.
 func wrap(words []string, width int) (lines []string) {

@@ -43,7 +43,7 @@ func ReadCookies(flag, file string) (*Cookies, error) {
 		}
 		cells := strings.Split(line, "\t")
 		if len(cells) != 7 {
-			return nil, failure.Usagef("%s: line %d is no cookie: a line has seven fields, separated by tabs, as curl -c and wget --save-cookies write them", flag, n)
+			return nil, failure.Usagef("%s: line %d is not a cookie: a line has seven fields, separated by tabs, as curl -c and wget --save-cookies write them", flag, n)
 		}
 		host := strings.TrimPrefix(cells[0], ".")
 		c := &http.Cookie{Path: cells[2], Secure: cells[3] == "TRUE", Name: cells[5], Value: cells[6]}

@@ -35,7 +35,7 @@ func ReadNetrc(a *cli.App) Netrc {
 		content, err = textfile.Decode(content)
 	}
 	if err != nil && !os.IsNotExist(err) {
-		fmt.Fprintf(a.Stderr, "godwit: %s is left out, it cannot be read: %s\n", terminal.Printable(path), failure.Reason(err))
+		fmt.Fprintf(a.Stderr, "godwit: %s is ignored, because it cannot be read: %s\n", terminal.Printable(path), failure.Reason(err))
 	}
 	if err != nil {
 		return ""

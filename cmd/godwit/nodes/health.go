@@ -12,6 +12,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	"godwit/node/config"
@@ -44,7 +45,7 @@ stopping. Use this command as the health check of a container.`,
 		},
 	}
 	t.AddServers(cmd)
-	cmd.Flags().DurationVar(&timeout, "timeout", healthTimeout, "how long to wait for each response")
+	option.TimeoutVar(cmd.Flags(), &timeout, "timeout", healthTimeout, "how long to wait for each response")
 	a.AddOutput(cmd)
 	return cmd
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
@@ -44,7 +45,7 @@ If you interrupt this command, the drain continues.`,
 		},
 		ValidArgsFunction: completeNodes(a, &d.target),
 	}
-	cmd.Flags().DurationVar(&d.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
+	option.TimeoutVar(cmd.Flags(), &d.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the drain continues")
 	d.target.AddServers(cmd)
 	d.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -114,5 +115,5 @@ func (d *drainCommand) printNextSteps(s *session.Session, name string, err error
 	command := func(verb string) string {
 		return terminal.QuoteAll([]string{"godwit", "node", verb, name, "--server", strings.Join(s.Servers, ",")})
 	}
-	fmt.Fprintf(d.a.Stderr, "The drain goes on. To wait for it: %s\n  To end it: %s\n", command("drain"), command("uncordon"))
+	fmt.Fprintf(d.a.Stderr, "The drain continues. To wait for it: %s\n  To end it: %s\n", command("drain"), command("uncordon"))
 }

@@ -2,45 +2,49 @@ package option
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
-	"sync"
 	"time"
+
+	"github.com/spf13/pflag"
+
+	"godwit/node/config"
 )
 
-// durationPattern matches a duration with optional weeks and days in front of Go's own units.
-var durationPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:([0-9]{1,4})w)?(?:([0-9]{1,5})d)?(.*)$`) })
-
-// ParseDuration reads a positive duration as Go writes it, with w and d besides:
-// "90m", "7d", "1w2d12h".
+// ParseDuration reads a positive duration: "90m", "7d", "1w2d12h".
 func ParseDuration(s string) (time.Duration, error) {
-	refused := fmt.Errorf("%q is no time such as 90m, 24h or 7d", s)
-	m := durationPattern().FindStringSubmatch(s)
-	if m == nil {
-		return 0, refused
+	d, err := config.ParseDuration(s)
+	if err == nil && d <= 0 {
+		return 0, fmt.Errorf("%q is not a positive duration", s)
 	}
-	var d time.Duration
-	for i, unit := range []time.Duration{7 * 24 * time.Hour, 24 * time.Hour} {
-		if m[i+1] == "" {
-			continue
-		}
-		n, err := strconv.Atoi(m[i+1])
-		if err != nil {
-			return 0, refused
-		}
-		d += time.Duration(n) * unit
+	return d, err
+}
+
+// DurationVar is like [pflag.FlagSet.DurationVar], but the flag also accepts days and weeks.
+func DurationVar(fs *pflag.FlagSet, value *time.Duration, name string, preset time.Duration, usage string) {
+	*value = preset
+	fs.Var(durationFlag{value: value}, name, usage)
+}
+
+// TimeoutVar is like [DurationVar], but a number without a unit means seconds, as in curl and wget.
+func TimeoutVar(fs *pflag.FlagSet, value *time.Duration, name string, preset time.Duration, usage string) {
+	*value = preset
+	fs.Var(durationFlag{value: value, bareSeconds: true}, name, usage)
+}
+
+type durationFlag struct {
+	value       *time.Duration
+	bareSeconds bool
+}
+
+func (f durationFlag) String() string { return f.value.String() }
+func (f durationFlag) Type() string   { return "duration" }
+
+func (f durationFlag) Set(s string) (err error) {
+	if _, err := strconv.ParseFloat(s, 64); err == nil && f.bareSeconds {
+		s += "s"
 	}
-	if m[3] != "" {
-		rest, err := time.ParseDuration(m[3])
-		if err != nil || rest < 0 {
-			return 0, refused
-		}
-		d += rest
-	}
-	if d <= 0 {
-		return 0, refused
-	}
-	return d, nil
+	*f.value, err = config.ParseDuration(s)
+	return err
 }
 
 // Duration is a flag that holds a time as [ParseDuration] reads it; 0 if the flag was not given.

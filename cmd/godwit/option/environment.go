@@ -73,5 +73,5 @@ func ErrorText(err error) string {
 	case number.Func == "ParseBool":
 		return fmt.Sprintf("%q is neither true nor false", number.Num)
 	}
-	return fmt.Sprintf("%q is no whole number", number.Num)
+	return fmt.Sprintf("%q is not a whole number", number.Num)
 }

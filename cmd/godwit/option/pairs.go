@@ -15,7 +15,7 @@ func Headers(lines []string) ([]*pb.Header, error) {
 	for _, line := range lines {
 		name, value, found := strings.Cut(line, ":")
 		if !found {
-			return nil, failure.Usagef("a header is written 'Name: value'; one of yours has no colon")
+			return nil, failure.Usagef("a header is written 'Name: value', but one header has no colon")
 		}
 		name = strings.TrimSpace(name)
 		if slices.Contains(connectionHeaders, strings.ToLower(name)) {

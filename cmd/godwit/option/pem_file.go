@@ -18,7 +18,7 @@ func Authorities(flag, file string) (string, error) {
 		return "", failure.Unreadable(flag, err)
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(text) {
-		return "", failure.Usagef("%s: the file holds no PEM certificate", flag)
+		return "", failure.Usagef("%s: the file contains no PEM certificate", flag)
 	}
 	return string(text), nil
 }
@@ -29,7 +29,7 @@ func KeyPair(certFlag, certFile, keyFlag, keyFile string) (certificate, key stri
 		return "", "", nil
 	}
 	if certFile == "" || keyFile == "" {
-		return "", "", failure.Usagef("%s and %s go together", certFlag, keyFlag)
+		return "", "", failure.Usagef("%s and %s must be used together", certFlag, keyFlag)
 	}
 	cert, err := os.ReadFile(certFile)
 	if err != nil {

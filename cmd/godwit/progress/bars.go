@@ -4,31 +4,20 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-	"unicode/utf8"
 
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
-	"golang.org/x/term"
 
 	"godwit/client"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
 
 const (
 	// maxBars is how many transfers have a bar at a time; the total counts all.
 	maxBars = 8
-	// nameWidth is the minimum width of a transfer's name in characters, otherColumnsWidth the
-	// width of the rest of the line.
-	nameWidth         = 24
-	otherColumnsWidth = 100
-	// barWidth bounds the bar itself in characters.
-	barWidth = 32
 	// BarInterval is how often progress on a terminal is updated.
 	BarInterval = 200 * time.Millisecond
 	// totalPriority puts the total below all bars.
@@ -40,14 +29,13 @@ const (
 // The library draws in goroutines of its own. So that they need no lock, they get immutable views
 // through atomic pointers.
 type Bars struct {
-	w io.Writer
-	p *mpb.Progress
-	// names is the room for a name in characters.
-	names int
+	w      io.Writer
+	p      *mpb.Progress
+	layout layout
 
 	mu        sync.Mutex // guards the fields below
 	drawn     map[string]*bar
-	sum       Tally
+	sum       tally
 	meter     meter
 	order     int
 	total     *mpb.Bar
@@ -67,11 +55,13 @@ type view struct {
 	meter meter
 }
 
-// NewBars shows progress on a terminal. Expected is the number of transfers, 0 when that is open.
-func NewBars(w io.Writer, expected int) *Bars {
+// NewBars shows progress on a terminal that is columns wide, or 0 if that is unknown. Expected is the
+// number of transfers, 0 when that is open.
+func NewBars(w io.Writer, columns, expected int) *Bars {
+	l := layoutFor(cmp.Or(columns, 80))
 	s := &Bars{
-		w: w, drawn: map[string]*bar{}, sum: NewTally(expected), names: nameRoom(w),
-		p: mpb.New(mpb.WithOutput(w), mpb.WithWidth(barWidth), mpb.WithRefreshRate(BarInterval)),
+		w: w, drawn: map[string]*bar{}, sum: newTally(expected), layout: l,
+		p: mpb.New(mpb.WithOutput(w), mpb.WithWidth(l.bar), mpb.WithRefreshRate(BarInterval)),
 	}
 	if expected > 1 {
 		s.totalText.Store(new(string))
@@ -94,9 +84,9 @@ func (s *Bars) Show(t *pb.Transfer) {
 // update returns a line to be left on the screen, or "".
 func (s *Bars) update(t *pb.Transfer) string {
 	now := time.Now()
-	s.sum.Update(t)
-	s.meter.observe(now, s.sum.Bytes)
-	text := terminal.List(s.sum.String(), rateText(&s.meter))
+	s.sum.update(t)
+	s.meter.observe(now, s.sum.moved)
+	text := s.sum.text(&s.meter)
 	s.totalText.Store(&text)
 	b := s.drawn[t.GetId()]
 	if b == nil {
@@ -130,8 +120,8 @@ func (s *Bars) draw(t *pb.Transfer) *bar {
 	b.b = s.p.New(max(Total(t), 0), mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
 		mpb.BarPriority(s.order),
 		mpb.BarOptional(mpb.BarRemoveOnComplete(), several),
-		mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().left(s.names) })),
-		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().right() })))
+		mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().left(s.layout) })),
+		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().right(s.layout) })))
 	s.drawn[t.GetId()] = b
 	return b
 }
@@ -144,47 +134,6 @@ func (s *Bars) end(b *bar, t *pb.Transfer) {
 		b.b.Abort(s.total != nil)
 	}
 	delete(s.drawn, t.GetId())
-}
-
-// left is the text before a bar, right the one after it. Fixed widths keep the bars aligned.
-func (v *view) left(room int) string {
-	return fmt.Sprintf("%s %s ", fit(Name(v.t), room), Percent(v.t))
-}
-
-// nameRoom is how many characters of a name a terminal has room for.
-func nameRoom(w io.Writer) int {
-	if f, ok := w.(*os.File); ok {
-		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
-			return max(nameWidth, width-otherColumnsWidth)
-		}
-	}
-	return nameWidth
-}
-
-func (v *view) right() string {
-	text := fmt.Sprintf(" %-20s", Amount(v.t))
-	switch v.t.GetStatus() {
-	case pb.Transfer_RUNNING:
-		pace := fmt.Sprintf("%11s  %-10s", rateText(&v.meter), etaText(&v.meter, v.t))
-		text += fmt.Sprintf(" %-23s", cmp.Or(answerDue(v.t), pace))
-	case pb.Transfer_COMPLETED:
-		text += fmt.Sprintf(" %11s  %-10s", "", "done")
-	default:
-		text += "  " + terminal.List(StatusText(v.t), retryText(v.t, time.Now()))
-	}
-	return strings.TrimRight(text+" "+terminal.Printable(v.t.GetOwner().GetNode()), " ")
-}
-
-// fit pads or shortens a text to a width in characters; the end of a file name
-// tells more than its middle.
-func fit(s string, width int) string {
-	n := utf8.RuneCountInString(s)
-	if n <= width {
-		return s + strings.Repeat(" ", width-n)
-	}
-	r := []rune(s)
-	tail := width / 3
-	return string(r[:width-tail-1]) + "…" + string(r[n-tail:])
 }
 
 // Note implements Display.

@@ -29,7 +29,7 @@ type Lines struct {
 
 	mu    sync.Mutex // guards the fields below
 	seen  map[string]*line
-	sum   Tally
+	sum   tally
 	total meter
 	last  time.Time
 }
@@ -46,7 +46,7 @@ type line struct {
 func NewLines(w io.Writer, expected int, interval time.Duration, now func() time.Time) *Lines {
 	return &Lines{
 		w: w, interval: interval, now: now, single: expected == 1, totalOnly: expected > manyTransfers,
-		seen: map[string]*line{}, sum: NewTally(expected), last: now(),
+		seen: map[string]*line{}, sum: newTally(expected), last: now(),
 	}
 }
 
@@ -54,12 +54,15 @@ func NewLines(w io.Writer, expected int, interval time.Duration, now func() time
 func (l *Lines) Show(t *pb.Transfer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.sum.Update(t)
+	l.sum.update(t)
 	if l.totalOnly {
-		l.showTotal(t)
-		return
+		l.showFailure(t)
+	} else {
+		l.showOne(t)
 	}
-	l.showOne(t)
+	if l.sum.expected > 1 {
+		l.showTotal()
+	}
 }
 
 func (l *Lines) showOne(t *pb.Transfer) {
@@ -89,7 +92,7 @@ func (l *Lines) showOne(t *pb.Transfer) {
 func (l *Lines) progress(t *pb.Transfer, m *meter) {
 	pace, node := answerDue(t), t.GetOwner().GetNode()
 	if pace == "" && m.known {
-		pace = terminal.List(rateText(m), etaText(m, t))
+		pace = terminal.List(rateText(m), etaText(m, Total(t)))
 	}
 	if node != "" {
 		node = "on " + terminal.Printable(node)
@@ -97,19 +100,23 @@ func (l *Lines) progress(t *pb.Transfer, m *meter) {
 	fmt.Fprintf(l.w, "%s: running, %s\n", Name(t), terminal.List(strings.TrimSpace(Percent(t)), Amount(t), pace, node))
 }
 
-// showTotal writes failures as they come and the sum now and then.
-func (l *Lines) showTotal(t *pb.Transfer) {
-	now := l.now()
-	l.total.observe(now, l.sum.Bytes)
+// showFailure writes a line for a failed transfer, once.
+func (l *Lines) showFailure(t *pb.Transfer) {
 	if t.GetStatus() == pb.Transfer_FAILED && l.seen[t.GetId()] == nil {
 		l.seen[t.GetId()] = &line{}
-		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, now))
+		fmt.Fprintf(l.w, "%s: %s\n", Name(t), StatusLine(t, l.now()))
 	}
+}
+
+// showTotal writes the sum once in an interval.
+func (l *Lines) showTotal() {
+	now := l.now()
+	l.total.observe(now, l.sum.moved)
 	if now.Sub(l.last) < l.interval {
 		return
 	}
 	l.last = now
-	fmt.Fprintf(l.w, "%s\n", terminal.List(l.sum.String(), rateText(&l.total)))
+	fmt.Fprintln(l.w, l.sum.text(&l.total))
 }
 
 // Note implements Display.

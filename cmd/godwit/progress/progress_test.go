@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"pgregory.net/rapid"
 
@@ -50,9 +51,9 @@ func TestMeterStaysSane(t *testing.T) {
 }
 
 func TestTallyCountsEachTransferOnce(t *testing.T) {
-	s := NewTally(3)
+	s := newTally(3)
 	take := func(id string, status pb.Transfer_Status, done int64) {
-		s.Update(&pb.Transfer{Id: id, Status: status, Progress: &pb.Progress{BytesDone: done}})
+		s.update(&pb.Transfer{Id: id, Status: status, Progress: &pb.Progress{BytesDone: done}})
 	}
 	take("a", pb.Transfer_RUNNING, 10)
 	take("a", pb.Transfer_COMPLETED, 30)
@@ -61,8 +62,57 @@ func TestTallyCountsEachTransferOnce(t *testing.T) {
 	take("b", pb.Transfer_RUNNING, 5)
 	take("b", pb.Transfer_COMPLETED, 20)
 	take("c", pb.Transfer_FAILED, 0)
-	if got := s.String(); got != "2/3 files, 1 failed, 50 B" {
+	if got := s.text(&meter{}); got != "2/3 files, 1 failed, 50 B/50 B, -" {
 		t.Error(got)
+	}
+}
+
+func TestTallyEstimatesTotalAndTimeLeft(t *testing.T) {
+	s, size := newTally(4), int64(4000)
+	var m meter
+	take := func(second int64, tr *pb.Transfer) string {
+		s.update(tr)
+		m.observe(time.Unix(second, 0), s.moved)
+		return s.text(&m)
+	}
+	running := func(done int64) *pb.Transfer {
+		return &pb.Transfer{Id: "b", Status: pb.Transfer_RUNNING, Progress: &pb.Progress{BytesDone: done, BytesTotal: &size}}
+	}
+	take(1, running(0))
+	// A file that was in place adds to the total, but not to the rate.
+	take(1, &pb.Transfer{Id: "a", Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 2000}})
+	if got, want := take(2, running(1000)), "1/4 files, 2.9 KiB/~11.7 KiB, 1000 B/s, ETA 9s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestBarFitsTheTerminal(t *testing.T) {
+	size := int64(1023 << 20)
+	tr := &pb.Transfer{
+		Destination: &pb.Endpoint{Url: "file:///a-file-with-a-rather-long-name-2026-12-24.tar.gz"}, Owner: &pb.Owner{Node: "a-node-with-a-long-name"},
+		Progress: &pb.Progress{BytesDone: 450 << 20, BytesTotal: &size}, PauseReasons: []pb.Transfer_PauseReason{pb.Transfer_RECOVERABLE_ERROR},
+	}
+	v := view{t: tr, meter: meter{known: true, rate: 10 << 20, position: 450 << 20}}
+	for columns := 30; columns <= 200; columns++ {
+		for _, tr.Status = range []pb.Transfer_Status{pb.Transfer_RUNNING, pb.Transfer_PAUSED, pb.Transfer_COMPLETED} {
+			l := layoutFor(columns)
+			if line := v.left(l) + strings.Repeat("=", l.bar) + v.right(l); utf8.RuneCountInString(line) >= columns {
+				t.Fatalf("too wide for %d columns: %s", columns, line)
+			}
+		}
+	}
+	tr.Status = pb.Transfer_RUNNING
+	if got, want := v.right(layoutFor(80)), " 450.0 MiB/1023.0 MiB  10.0 MiB/s  ETA 57s"; got != want {
+		t.Errorf("at 80 columns: got %q, want %q", got, want)
+	}
+}
+
+func TestReasonOmitsTheHTTPCodeForSFTP(t *testing.T) {
+	for source, want := range map[string]string{"sftp://h/a": "refused", "ftps://h/a": "refused", "https://h/a": "refused [http.status]", "webdav://h/a": "refused [http.status]"} {
+		tr := &pb.Transfer{Source: &pb.Endpoint{Url: source}, Destination: &pb.Endpoint{Url: "file:///a"}, Error: &pb.Error{Code: "http.status", Message: "refused"}}
+		if got := Reason(tr); got != want {
+			t.Errorf("%s: got %q, want %q", source, got, want)
+		}
 	}
 }
 
@@ -111,7 +161,7 @@ func TestLinesOfMany(t *testing.T) {
 		l.Show(&pb.Transfer{Id: id, Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 1024}})
 	}
 	l.Show(&pb.Transfer{Id: "d", Status: pb.Transfer_FAILED, Destination: &pb.Endpoint{Url: "file:///d"}, Error: &pb.Error{Code: "http.status", Message: "404"}})
-	if got := out.String(); !strings.Contains(got, "2/100 files, 2.0 KiB") || !strings.Contains(got, "d: failed, 404 [http.status]\n") || strings.Count(got, "\n") != 2 {
+	if got := out.String(); !strings.Contains(got, "2/100 files, 2.0 KiB/~100.0 KiB") || !strings.Contains(got, "d: failed, 404 [http.status]\n") || strings.Count(got, "\n") != 2 {
 		t.Errorf("got\n%s", got)
 	}
 }
@@ -124,7 +174,7 @@ func TestAnswerDue(t *testing.T) {
 			Progress: &pb.Progress{BytesInFlight: inFlight, BytesTotal: &size},
 		}
 	}
-	const words = "awaiting the answer"
+	const words = "awaiting the response"
 	for _, tc := range []struct {
 		t    *pb.Transfer
 		want bool
@@ -137,7 +187,7 @@ func TestAnswerDue(t *testing.T) {
 		var out strings.Builder
 		NewLines(&out, 1, time.Second, time.Now).Show(tc.t)
 		v := view{t: tc.t}
-		for where, text := range map[string]string{"line": out.String(), "bar": v.right()} {
+		for where, text := range map[string]string{"line": out.String(), "bar": v.right(layoutFor(80))} {
 			if strings.Contains(text, words) != tc.want {
 				t.Errorf("%s of %v: %q", where, tc.t, text)
 			}

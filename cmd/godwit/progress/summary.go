@@ -17,7 +17,7 @@ func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	words := []string{address.Printable(t.GetDestination().GetUrl()), terminal.Bytes(size)}
 	words = append(words, Checksums(t)...)
 	if t.GetSkipped() {
-		return strings.Join(append(words, "skipped: it exists"), "  ")
+		return strings.Join(append(words, "skipped: already exists"), "  ")
 	}
 	if t.GetDirection() == pb.Transfer_UPLOAD && t.GetResponse() != nil { // SFTP has no statuses
 		words = append(words, answerText(t))
@@ -35,11 +35,30 @@ func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	return strings.Join(words, "  ")
 }
 
+// BatchSummary counts the results of a list of transfers.
+type BatchSummary struct {
+	// Verb is "downloaded" or "uploaded".
+	Verb string
+	// Moved files were transferred by this command; Kept files were in place already.
+	Moved, Kept, Failed   int
+	MovedBytes, KeptBytes int64
+}
+
+// String is "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
+func (s BatchSummary) String() string {
+	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
+	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)
+	if s.Moved > 0 && s.Kept > 0 {
+		moved += " (" + terminal.Bytes(s.MovedBytes) + ")"
+	}
+	return fmt.Sprintf("%s: %s, %d kept", terminal.List(files, terminal.CountedIf(s.Failed, "failed"), terminal.Bytes(s.MovedBytes+s.KeptBytes)), moved, s.Kept)
+}
+
 // answerText is the status of the last response to an upload, with its URL if that is not the
 // destination.
 func answerText(t *pb.Transfer) string {
 	r := t.GetResponse()
-	text := fmt.Sprintf("answer %d", r.GetStatusCode())
+	text := fmt.Sprintf("response %d", r.GetStatusCode())
 	if url := r.GetActualUrl(); url != "" && url != t.GetDestination().GetUrl() {
 		text += " from " + address.Printable(url)
 	}

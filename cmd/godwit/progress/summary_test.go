@@ -12,7 +12,7 @@ func TestSummaryOfAnUpload(t *testing.T) {
 		Direction: pb.Transfer_UPLOAD, Destination: &pb.Endpoint{Url: "http://h/files/"}, Progress: &pb.Progress{BytesDone: 5},
 		Response: &pb.Response{StatusCode: 201}, Upload: &pb.Upload{MaybeDuplicate: true},
 	}, time.Second, 5)
-	if got != "http://h/files/  5 B  answer 201  1.0s (5 B/s)  may have arrived twice" {
+	if got != "http://h/files/  5 B  response 201  1.0s (5 B/s)  may have arrived twice" {
 		t.Error(got)
 	}
 }

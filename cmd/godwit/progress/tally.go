@@ -8,52 +8,75 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Tally sums up many transfers.
-type Tally struct {
-	expected, completed, failed int
-	// Bytes is the sum of all positions.
-	Bytes     int64
-	positions map[string]int64
-	ended     map[string]pb.Transfer_Status
+// tally sums up many transfers.
+type tally struct {
+	expected int
+	shares   map[string]share
+	sum      share
+	// moved counts only the bytes that arrived while the transfers were shown.
+	moved int64
 }
 
-// NewTally expects at least the given number of transfers.
-func NewTally(expected int) Tally {
-	return Tally{expected: expected, positions: map[string]int64{}, ended: map[string]pb.Transfer_Status{}}
+// share is what a transfer adds to a tally.
+type share struct {
+	completed, failed int
+	position          int64
+	// sized is 1 if size is known. The size of an ended transfer is its position.
+	sized int
+	size  int64
 }
 
-// Update notes the newest state of a transfer; the same state twice counts once.
-func (s *Tally) Update(t *pb.Transfer) {
-	id, status := t.GetId(), t.GetStatus()
-	s.Bytes += Position(t) - s.positions[id]
-	s.positions[id] = Position(t)
-	before, wasEnded := s.ended[id]
-	if wasEnded && before == status {
-		return
+func shareOf(t *pb.Transfer) share {
+	s := share{position: Position(t), sized: 1, size: Total(t)}
+	switch {
+	case t.GetStatus() == pb.Transfer_COMPLETED:
+		s.completed, s.size = 1, s.position
+	case client.Terminal(t.GetStatus()):
+		s.failed, s.size = 1, s.position
+	case s.size >= 0:
+	case t.ExpectedSize != nil:
+		s.size = t.GetExpectedSize()
+	default:
+		s.sized, s.size = 0, 0
 	}
-	if wasEnded {
-		s.count(before, -1)
-		delete(s.ended, id)
-	}
-	if client.Terminal(status) {
-		s.ended[id] = status
-		s.count(status, 1)
-	}
+	return s
 }
 
-func (s *Tally) count(status pb.Transfer_Status, n int) {
-	if status == pb.Transfer_COMPLETED {
-		s.completed += n
-	} else {
-		s.failed += n
-	}
+func (s *share) add(other share, sign int) {
+	s.completed += sign * other.completed
+	s.failed += sign * other.failed
+	s.position += int64(sign) * other.position
+	s.sized += sign * other.sized
+	s.size += int64(sign) * other.size
 }
 
-// String is "120/1000 files, 2 failed, 3.1 GiB".
-func (s *Tally) String() string {
-	text := fmt.Sprintf("%d/%d files", s.completed, max(s.expected, len(s.positions)))
-	if s.failed > 0 {
-		text += fmt.Sprintf(", %d failed", s.failed)
+// newTally expects at least the given number of transfers.
+func newTally(expected int) tally { return tally{expected: expected, shares: map[string]share{}} }
+
+// update notes the newest state of a transfer; the same state twice counts once.
+func (s *tally) update(t *pb.Transfer) {
+	now := shareOf(t)
+	if before, seen := s.shares[t.GetId()]; seen {
+		s.sum.add(before, -1)
+		s.moved += max(now.position-before.position, 0)
 	}
-	return text + ", " + terminal.Bytes(s.Bytes)
+	s.shares[t.GetId()] = now
+	s.sum.add(now, 1)
+}
+
+// text is "120/1000 files, 2 failed, 3.1 GiB/~25.0 GiB, 10.0 MiB/s, ETA 37m22s". The meter observes
+// moved. Sizes that are not known yet count as the average of the known ones, which the tilde shows.
+func (s *tally) text(m *meter) string {
+	files := max(s.expected, len(s.shares))
+	amount, eta := terminal.Bytes(s.sum.position), ""
+	if samples := s.sum.sized - s.sum.failed; samples > 0 {
+		total, about := s.sum.size, ""
+		if unknown := files - s.sum.sized; unknown > 0 {
+			total, about = total+s.sum.size/int64(samples)*int64(unknown), "~"
+		}
+		total = max(total, s.sum.position)
+		amount += "/" + about + terminal.Bytes(total)
+		eta = etaText(m, m.position+total-s.sum.position)
+	}
+	return terminal.List(fmt.Sprintf("%d/%d files", s.sum.completed, files), terminal.CountedIf(s.sum.failed, "failed"), amount, rateText(m), eta)
 }

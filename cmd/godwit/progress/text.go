@@ -65,8 +65,8 @@ func rateText(m *meter) string {
 	return terminal.Bytes(int64(m.rate)) + "/s"
 }
 
-func etaText(m *meter, t *pb.Transfer) string {
-	left := m.remaining(Total(t))
+func etaText(m *meter, total int64) string {
+	left := m.remaining(total)
 	if left < 0 {
 		return ""
 	}
@@ -77,7 +77,7 @@ func etaText(m *meter, t *pb.Transfer) string {
 // "".
 func answerDue(t *pb.Transfer) string {
 	if n := Total(t); t.GetDirection() == pb.Transfer_UPLOAD && t.GetStatus() == pb.Transfer_RUNNING && n > 0 && Position(t) >= n {
-		return "awaiting the answer"
+		return "awaiting the response"
 	}
 	return ""
 }
@@ -88,17 +88,45 @@ func StatusText(t *pb.Transfer) string {
 	if t.GetStatus() == pb.Transfer_PAUSED {
 		var reasons []string
 		for _, r := range t.GetPauseReasons() {
-			reasons = append(reasons, strings.ReplaceAll(strings.ToLower(r.String()), "_", " "))
+			reasons = append(reasons, pauseText(t, r))
 		}
 		s += " (" + strings.Join(reasons, ", ") + ")"
 	}
 	return s
 }
 
+// pauseText is a reason for a pause in a word or two.
+func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
+	switch {
+	case reason == pb.Transfer_APPLICATION:
+		return "by user"
+	case reason == pb.Transfer_COSTED_NETWORK:
+		return "metered link"
+	case reason == pb.Transfer_RECOVERABLE_ERROR:
+		return "needs attention"
+	case reason == pb.Transfer_SYSTEM_POLICY && t.GetWaitReason() == "":
+		return "interrupted"
+	case reason == pb.Transfer_SYSTEM_POLICY:
+		return "waiting"
+	}
+	return strings.ReplaceAll(strings.ToLower(reason.String()), "_", " ")
+}
+
+// CodeMisleads reports whether the error of a transfer has a code of HTTP although the transfer uses
+// SFTP or FTP, which share these codes.
+func CodeMisleads(t *pb.Transfer) bool {
+	source, destination := locator.SchemeOf(t.GetSource().GetUrl()), locator.SchemeOf(t.GetDestination().GetUrl())
+	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
+		(source.HasHost() || destination.HasHost()) && !source.OverHTTP() && !destination.OverHTTP()
+}
+
 // Reason returns why a transfer waits or has failed, or "".
 func Reason(t *pb.Transfer) string {
 	if why := t.GetWaitReason(); why != "" {
 		return why
+	}
+	if CodeMisleads(t) {
+		return terminal.Printable(t.GetError().GetMessage())
 	}
 	return ErrorText(t.GetError())
 }

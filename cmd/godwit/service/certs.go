@@ -45,9 +45,9 @@ runs no node, and back it up.`,
 			made, err := certs.Init(args[0])
 			if keep && errors.Is(err, fs.ErrExist) {
 				if err := certs.Check(args[0]); err != nil {
-					return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "A part of it is there: mend it, or move the folder away.", Err: err}
+					return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "The folder is incomplete: restore the missing files, or move the folder away.", Err: err}
 				}
-				return printBundles(a, nil, []string{args[0] + " is as it was"})
+				return printBundles(a, nil, []string{args[0] + " is already initialized"})
 			}
 			if err != nil {
 				return certsError(err)
@@ -101,7 +101,7 @@ func hostList(arg, list string) ([]string, error) {
 	case list != "":
 		return strings.Split(list, ","), nil
 	case strings.Contains(arg, "="):
-		return nil, failure.Usagef("%q: a host is missing behind the =", arg)
+		return nil, failure.Usagef("%q: a host is missing after the =", arg)
 	}
 	return nil, nil
 }
@@ -182,9 +182,9 @@ func certsError(err error) error {
 	case errors.Is(err, certs.ErrInvalid):
 		return failure.Usagef("%s", err)
 	case errors.Is(err, fs.ErrExist):
-		return &failure.Error{Code: failure.CodeFileExists, Message: err.Error(), Advice: "Nothing is overwritten: move it away, or choose another name.", Err: err}
+		return &failure.Error{Code: failure.CodeFileExists, Message: err.Error(), Advice: "Move the existing file away, or choose another name.", Err: err}
 	case errors.Is(err, certs.ErrAuthority) && errors.Is(err, fs.ErrNotExist):
-		return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "An authority is made by 'godwit certs init DIR'.", Err: err}
+		return &failure.Error{Code: failure.CodeUnreadable, Message: err.Error(), Advice: "Create a CA with 'godwit certs init DIR'.", Err: err}
 	case errors.Is(err, certs.ErrAuthority):
 		code = failure.CodeUnreadable
 	}

@@ -6,7 +6,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +39,10 @@ same shared folders as --file-root.`,
     --api-token-file /etc/godwit.tokens --tls-cert cert.pem --tls-key key.pem`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			// SIGHUP must not end a node that is still starting or has nothing to reload.
+			hangup := make(chan os.Signal, 1)
+			signal.Notify(hangup, syscall.SIGHUP)
+			defer signal.Stop(hangup)
 			cfg, err := flags.config(a, cmd.Flags())
 			if err != nil {
 				return err

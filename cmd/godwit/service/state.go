@@ -110,7 +110,7 @@ func createFile(a *cli.App, path string) (io.Writer, func(error) error, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return nil, nil, &failure.Error{Code: failure.CodeFileExists, Message: fmt.Sprintf("%s: the file exists", path), Advice: "Nothing is overwritten: move it away, or choose another name.", Err: err}
+		return nil, nil, &failure.Error{Code: failure.CodeFileExists, Message: fmt.Sprintf("%s: the file exists", path), Advice: "Move the existing file away, or choose another name.", Err: err}
 	case err != nil:
 		return nil, nil, unwritable(path, err)
 	}
@@ -185,7 +185,7 @@ func stateError(err error) error {
 }
 
 var stateAdvice = map[string]string{
-	failure.CodeStateNotEmpty: "Name an empty store; or say --replace, which removes what is there.",
+	failure.CodeStateNotEmpty: "Use an empty store, or pass --replace to delete the existing records.",
 	failure.CodeStateInUse:    "Stop all nodes that use the store.",
 }
 

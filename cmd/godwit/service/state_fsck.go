@@ -40,7 +40,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 		Args: cli.Arguments(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if unclaimed && !repair {
-				return failure.Usagef("--unclaimed says what --repair deletes: give both")
+				return failure.Usagef("--unclaimed needs --repair")
 			}
 			cfg, err := flags.config(a, cmd.Flags())
 			if err != nil {
@@ -54,7 +54,7 @@ The exit code is 1 if a record is damaged or refers to a missing record.`,
 				return err
 			}
 			if report.Damaged() {
-				return &failure.Error{Code: failure.CodeStateDamaged, Message: "some records are damaged, or miss others"}
+				return &failure.Error{Code: failure.CodeStateDamaged, Message: "some records are damaged or refer to missing records"}
 			}
 			return nil
 		},

@@ -141,7 +141,7 @@ func (c *completionCommand) addTask(g *pb.CompletionGroup) error {
 	case hook.GetUrl() != "":
 		g.Webhook = hook
 	case !proto.Equal(hook, &pb.Webhook{}):
-		return failure.Usagef("what begins with --webhook- belongs to --webhook")
+		return failure.Usagef("the --webhook-… flags need --webhook")
 	case c.submit != "":
 		template, err := readTransfer(c.submit, c.a.Stdin)
 		g.Submit = &pb.SubmitTemplate{Transfer: template}
@@ -164,7 +164,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 		return err
 	}
 	if client.CompletionEnded(made.GetStatus()) {
-		fmt.Fprintf(c.a.Stderr, "This group is over and takes no transfers. For a new one in its place add --again: godwit completion create %s --again …\n", made.GetId())
+		fmt.Fprintf(c.a.Stderr, "This group has ended and accepts no transfers. To replace it, add --again: godwit completion create %s --again …\n", made.GetId())
 		return nil
 	}
 	if want.GetWebhook() == nil || want.GetWebhook().GetSecret() != "" || c.a.Format != cli.Table {
@@ -178,7 +178,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 		fmt.Fprintln(c.a.Stderr, "Deliveries are signed with the same secret as those of the group before.")
 		return nil
 	}
-	fmt.Fprintln(c.a.Stderr, "The group was there already; its secret was shown when it was made.")
+	fmt.Fprintln(c.a.Stderr, "The group already exists; its secret was shown when it was created.")
 	return nil
 }
 

@@ -99,5 +99,5 @@ func autoEnableText(g *pb.CompletionGroup) string {
 	if g.GetAutoEnableAfter() == nil {
 		return ""
 	}
-	return terminal.ShortDuration(g.GetAutoEnableAfter().AsDuration()) + " after it was made"
+	return terminal.ShortDuration(g.GetAutoEnableAfter().AsDuration()) + " after creation"
 }

@@ -11,6 +11,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
@@ -43,7 +44,7 @@ and 10 if --timeout expired first.`,
 			return c.target.With(ctx, a, func(s *session.Session) error { return c.run(ctx, s, args[0]) })
 		},
 	}
-	cmd.Flags().DurationVar(&c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group continues")
+	option.TimeoutVar(cmd.Flags(), &c.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; the group continues")
 	c.target.Add(cmd)
 	c.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -98,7 +99,7 @@ func (c *waitCommand) printNextSteps(s *session.Session, id string, err error) {
 		return
 	}
 	again := terminal.QuoteAll([]string{"godwit", "completion", "wait", id, "--server", strings.Join(s.Servers, ",")})
-	fmt.Fprintf(c.a.Stderr, "The group goes on. To wait for it: %s\n", again)
+	fmt.Fprintf(c.a.Stderr, "The group continues. To wait for it: %s\n", again)
 }
 
 // printCompletion prints the state of a completion group.

@@ -157,7 +157,7 @@ func (f *groupFlags) change(given *pflag.FlagSet) (*pb.UpdateGroupRequest, error
 		r.Timetable = &f.timetable
 	}
 	if f.behavior == "" && r.Limit == nil && r.StrictOrder == nil && r.Timetable == nil {
-		return nil, failure.Usagef("nothing is to be changed: give --behavior, --limit, --strict-order or --timetable")
+		return nil, failure.Usagef("nothing to change; pass --behavior, --limit, --strict-order or --timetable")
 	}
 	return r, nil
 }

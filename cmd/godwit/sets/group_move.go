@@ -71,7 +71,7 @@ func (f *moveFlags) request(name, id string) (*pb.MoveTransferRequest, error) {
 		}
 	}
 	if places != 1 {
-		return nil, failure.Usagef("give one place: --first, --last, --before ID, --after ID or --play-from-here")
+		return nil, failure.Usagef("pass exactly one of --first, --last, --before ID, --after ID or --play-from-here")
 	}
 	return r, nil
 }

@@ -69,6 +69,10 @@ func groupDetails(w io.Writer, g *pb.Group) {
 // printGroup prints the state of a group.
 func printGroup(a *cli.App, g *pb.Group) error {
 	return a.Print(g, func(w io.Writer) {
-		fmt.Fprintf(w, "%s %s, %s\n", terminal.Printable(g.GetName()), behaviorText(g), memberText(g.GetMembers()))
+		limit := ""
+		if g.GetLimit() > 0 && g.GetBehavior() != pb.Group_SERIALIZED {
+			limit = "limit " + limitText(g)
+		}
+		fmt.Fprintf(w, "%s %s\n", terminal.Printable(g.GetName()), terminal.List(behaviorText(g), limit, memberText(g.GetMembers())))
 	})
 }

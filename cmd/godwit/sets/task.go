@@ -72,7 +72,7 @@ immediately. Settings that you omit are kept. Headers that you pass replace all 
 				return err
 			}
 			if proto.Equal(want, &pb.Webhook{}) {
-				return failure.Usagef("nothing is to be changed: give --webhook, -H or another --webhook-…")
+				return failure.Usagef("nothing to change; pass --webhook, -H or another --webhook-…")
 			}
 			return t.With(cmd.Context(), a, func(s *session.Session) error {
 				changed, err := s.UpdateTask(cmd.Context(), args[0], want)

@@ -52,7 +52,7 @@ func parseTransfer(text []byte) (*pb.Transfer, error) {
 		return nil, err
 	}
 	if doc == nil || doc.Kind != yaml.MappingNode {
-		return nil, fmt.Errorf("the file is no transfer in JSON or YAML: it must have fields such as source and destination")
+		return nil, fmt.Errorf("the file is not a transfer in JSON or YAML: it must have fields such as source and destination")
 	}
 	t := &pb.Transfer{}
 	return t, fillMessage(t.ProtoReflect(), doc, "")

@@ -172,7 +172,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 // request makes the set of the command line.
 func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	if f.manifest == "" || f.to == "" {
-		return nil, failure.Usagef("say where the list is with --manifest, and where the results go with --to")
+		return nil, failure.Usagef("--manifest and --to are required")
 	}
 	currentFolder, err := address.CurrentFolder()
 	if err != nil {

@@ -179,7 +179,7 @@ func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, er
 		}
 		if !q.derivedID {
 			return acquired{}, &failure.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
-				"transfer %s is over (%s); choose another --id", got.GetId(), got.GetStatus())}
+				"transfer %s has ended (%s); choose another --id", got.GetId(), got.GetStatus())}
 		}
 	}
 	return acquired{}, tooManyTransfers()
@@ -253,7 +253,7 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 		return acquired{}, true, err
 	case stepRefuse:
 		return acquired{}, false, &failure.Error{Code: string(errcode.IDConflict), Message: fmt.Sprintf(
-			"transfer %s is under way with other options", t.GetId()), Advice: conflictAdvice(t.GetId())}
+			"transfer %s is unfinished and has other options", t.GetId()), Advice: conflictAdvice(t.GetId())}
 	}
 	return acquired{t: t}, false, err
 }
@@ -261,8 +261,8 @@ func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (foun
 // conflictAdvice says what can be done when the transfer has other options than the command.
 func conflictAdvice(id string) string {
 	id = terminal.Quote(id)
-	return fmt.Sprintf("Say the same options again; or change its rate and priority: godwit transfer set %s …;\n"+
-		"  or end it, which removes its bytes: godwit transfer cancel %s; or choose another --id.", id, id)
+	return fmt.Sprintf("Repeat the original options, or change the transfer with 'godwit transfer set %s',\n"+
+		"  or delete its partial data with 'godwit transfer cancel %s'.", id, id)
 }
 
 // sourceChanged reports whether a local file has changed since its upload was created. The upload

@@ -1,11 +1,16 @@
 package submit
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"godwit/client"
+	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
@@ -13,23 +18,98 @@ import (
 	"godwit/transfer/remote"
 )
 
-// advise adds what can be done about a failed transfer, where its code alone says too little.
-func (j *Job) advise(t *pb.Transfer, err error) error {
-	code, status := errcode.Code(client.CodeOf(err)), t.GetResponse().GetStatusCode()
-	switch {
-	case code == errcode.MaybeDuplicate && remote.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
-		return cli.WithAdvice(err, "Ask the receiver what has arrived. To send the file again: "+j.retryCommand(t.GetId())+".")
-	case code == errcode.MaybeDuplicate:
-		return cli.WithAdvice(err, "Look at the server whether the upload arrived. If it did not: "+j.retryCommand(t.GetId())+
-			".\n  An --idempotency-key lets godwit repeat it by itself.")
-	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented):
-		return cli.WithAdvice(err, "Check the URL, or choose another --method or --protocol: the server does not take "+t.GetMethod()+" there.")
-	case locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && (status == http.StatusNotFound || status == http.StatusConflict):
-		return cli.WithAdvice(err, "Check the URL. If its folder does not exist on the server, create it first. On a WebDAV server, a webdav:// or webdavs:// URL does that.")
-	case code.Retryable() && strings.HasPrefix(code.Info().Advice, "Wait: "):
-		return cli.WithAdvice(err, "Its tries are used up. Run the command again later to go on.")
+// explain adds to the error of a transfer that has failed or was refused the URL or path that the
+// error concerns, and advice for this case. Other errors are returned unchanged.
+func (j *Job) explain(t *pb.Transfer, err error) error {
+	refusal, ok := errors.AsType[*client.Error](err)
+	if !ok || cli.StoppedWaiting(err) {
+		return err
+	}
+	named := *refusal
+	named.Message = withSubject(subjectOf(t, cli.Describe(err)), refusal.Message)
+	err = &named
+	if advice := j.adviceFor(t, refusal); advice != "" {
+		err = cli.WithAdvice(err, advice)
+	}
+	if progress.CodeMisleads(t) {
+		err = cli.WithoutCode(err)
 	}
 	return err
+}
+
+// subjectOf returns the source or the destination of a transfer, whichever an error concerns, or ""
+// if the error concerns neither or may concern both.
+func subjectOf(t *pb.Transfer, e *pb.Error) string {
+	source, destination := shownPlace(t.GetSource()), shownPlace(t.GetDestination())
+	area, _, _ := strings.Cut(e.GetCode(), ".")
+	upload := t.GetDirection() == pb.Transfer_UPLOAD
+	switch {
+	case strings.Contains(e.GetField(), "destination"), area == "dest", area == "upload":
+		return destination
+	case strings.Contains(e.GetField(), "source"), area == "source", area == "size", strings.HasPrefix(e.GetMessage(), "source: "):
+		return source
+	case t.GetStatus() != pb.Transfer_FAILED, slices.Contains([]string{"store", "path", "internal"}, area):
+		return "" // errors of stores name their path
+	case upload && area != "checksum":
+		return destination
+	case len(t.GetMirrors()) > 0:
+		return ""
+	}
+	return source
+}
+
+// shownPlace returns a URL without its secrets, and a local file as a path.
+func shownPlace(e *pb.Endpoint) string {
+	if e.GetUrl() == "" {
+		return ""
+	}
+	return address.Printable(locator.ShownLocation(e.GetUrl()))
+}
+
+// withSubject puts a URL or path before a message that does not contain it yet.
+func withSubject(subject, message string) string {
+	if strings.Contains(message, subject) {
+		return message
+	}
+	return subject + ": " + message
+}
+
+// adviceFor returns what to do about the error of a transfer, or "" if the advice of its code fits.
+func (j *Job) adviceFor(t *pb.Transfer, e *client.Error) string {
+	switch code := errcode.Code(e.Code); {
+	case code == errcode.MaybeDuplicate && remote.Protocol(t.GetUpload().GetChosenProtocol()).WritesFiles():
+		return "Ask the receiver what has arrived. To send the file again: " + j.retryCommand(t.GetId()) + "."
+	case code == errcode.MaybeDuplicate:
+		return "Check on the server whether the upload arrived. If it did not: " + j.retryCommand(t.GetId()) + "."
+	case errcode.HasAdvice(e.Message):
+		return ""
+	case code == errcode.DestExists && t.GetDirection() != pb.Transfer_UPLOAD:
+		return "Pass --if-exists overwrite or --if-exists skip, or --if-newer to replace the file only if it has changed."
+	case code == errcode.Status && !progress.CodeMisleads(t):
+		return adviceForStatus(t)
+	case code.Retryable() && t.GetAttempts() > 1:
+		return fmt.Sprintf("Gave up after %d attempts. %s", t.GetAttempts(), code.AdviceFor(e.Message))
+	}
+	return ""
+}
+
+// adviceForStatus returns what to do about the HTTP status with which a transfer has failed, or "".
+func adviceForStatus(t *pb.Transfer) string {
+	status := t.GetError().GetWebErrorStatus()
+	sends := locator.SchemeOf(t.GetDestination().GetUrl()).TakesHTTPOptions() && !strings.HasPrefix(t.GetError().GetMessage(), "source: ")
+	switch {
+	case status == "UNAUTHORIZED":
+		return "The server requires a valid login: pass --user USER:PASSWORD, or a token with --header."
+	case status == "FORBIDDEN":
+		return "Check that the login has permission, and that a signed URL or the cookies have not expired."
+	case sends && (status == "METHOD_NOT_ALLOWED" || status == "NOT_IMPLEMENTED"):
+		return "The server does not accept " + t.GetMethod() + " at this URL: check the URL, or choose another --method or --protocol."
+	case sends && (status == "NOT_FOUND" || status == "CONFLICT"):
+		return "If the folder does not exist on the server, create it first; a webdav:// or webdavs:// URL does that automatically."
+	case status == "NOT_FOUND" || status == "GONE":
+		return "Check the URL."
+	}
+	return ""
 }
 
 // interruptsUnrepeatable reports whether an interruption now would cut off a request that is not

@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,7 +19,6 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
-	"godwit/transfer/locator"
 )
 
 // chunkSize is how many transfers are created with one call, as many as it may have;
@@ -35,6 +35,8 @@ type outcome struct {
 	// done: it was completed before, and its result still exists.
 	done bool
 	err  error
+	// resumedAt is how many bytes an earlier command has transferred.
+	resumedAt int64
 	// why says what it waits for, see [lastReason].
 	why string
 }
@@ -110,7 +112,7 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	for _, o := range left {
 		g.Go(func() error {
 			found, err := b.q.acquire(ctx, o.want)
-			o.last, o.done, o.err = found.t, found.done, err
+			o.last, o.done, o.err, o.resumedAt = found.t, found.done, err, progress.Position(found.t)
 			if found.t != nil {
 				b.d.Show(found.t)
 			}
@@ -140,7 +142,7 @@ func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 	results, _ := b.s.CreateMany(ctx, req)
 	for i, r := range results {
 		if t := r.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, b.q.start) == stepFollow) {
-			asked[i].last = t
+			asked[i].last, asked[i].resumedAt = t, progress.Position(t)
 			b.d.Show(t)
 		}
 	}
@@ -185,12 +187,10 @@ func (b *batch) follow(ctx context.Context, chunk []*outcome) {
 // report prints the results of all transfers and returns the command's error.
 func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, elapsed time.Duration) error {
 	list := &pb.ListTransfersResponse{}
-	sum := progress.NewTally(len(all))
 	var failed []*outcome
 	for _, o := range all {
 		if o.last != nil {
 			list.Transfers = append(list.Transfers, o.last)
-			sum.Update(o.last)
 			j.printWarnings(address.Printable(o.last.GetDestination().GetUrl()), o.last)
 		}
 		if o.failure() != nil {
@@ -209,7 +209,9 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 		}
 		return context.Cause(ctx)
 	}
-	j.reportFailures(failed)
+	if len(all) > 1 {
+		j.reportFailures(failed)
+	}
 	err := j.App.Print(list, func(w io.Writer) {
 		switch {
 		case j.detach || j.noStart:
@@ -217,16 +219,40 @@ func (j *Job) report(ctx context.Context, s *session.Session, all []*outcome, el
 				fmt.Fprintln(w, terminal.Printable(t.GetId()))
 			}
 		case !j.Quiet.Quiet:
-			fmt.Fprintf(w, "%s  %s\n", sum.String(), progress.TimeAndRate(elapsed, sum.Bytes))
+			sum, fetched := summarize(all)
+			fmt.Fprintf(w, "%s  %s\n", sum, progress.TimeAndRate(elapsed, fetched))
 		}
 	})
 	if err != nil || len(failed) == 0 {
 		return err
 	}
 	if len(all) == 1 {
-		return failed[0].failure()
+		return j.explain(cmp.Or(failed[0].last, failed[0].want), failed[0].failure())
 	}
 	return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed", len(failed), len(all))}
+}
+
+// summarize counts the outcomes, and the bytes that this command has transferred.
+func summarize(all []*outcome) (sum progress.BatchSummary, fetched int64) {
+	sum.Verb = "downloaded"
+	for _, o := range all {
+		if o.want.GetDirection() == pb.Transfer_UPLOAD {
+			sum.Verb = "uploaded"
+		}
+		size := progress.Position(o.last)
+		switch {
+		case o.failure() != nil:
+			sum.Failed++
+		case o.done || o.last.GetSkipped():
+			sum.Kept++
+			sum.KeptBytes += size
+		default:
+			sum.Moved++
+			sum.MovedBytes += size
+			fetched += max(size-o.resumedAt, 0)
+		}
+	}
+	return sum, fetched
 }
 
 func unfinished(all []*pb.Transfer) []*pb.Transfer {
@@ -239,6 +265,14 @@ func (j *Job) reportFailures(failed []*outcome) {
 	}
 	for _, o := range failed {
 		m := cli.Describe(o.failure())
-		fmt.Fprintf(j.App.Stderr, "%s: %s [%s]\n", address.Printable(locator.ShownLocation(o.want.GetDestination().GetUrl()))+terminal.Printable(o.want.GetUpload().GetName()), terminal.Printable(m.GetMessage()), m.GetCode())
+		destination := shownPlace(o.want.GetDestination()) + terminal.Printable(o.want.GetUpload().GetName())
+		text := terminal.Printable(m.GetMessage())
+		if subject := subjectOf(cmp.Or(o.last, o.want), m); subject == shownPlace(o.want.GetSource()) {
+			text = withSubject(subject, text)
+		}
+		if !progress.CodeMisleads(o.last) {
+			text += " [" + m.GetCode() + "]"
+		}
+		fmt.Fprintln(j.App.Stderr, withSubject(destination, text))
 	}
 }

@@ -130,7 +130,7 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	if client.CodeOf(err) == string(errcode.State) {
 		return acquired{}, false, &failure.Error{
 			Code: string(errcode.DestBusy), Err: err,
-			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to go on with these options: godwit transfer pause %[1]s, then this command again.", terminal.Quote(last.GetId())),
+			Advice:  fmt.Sprintf("To follow it: godwit transfer watch %s; to resume with these options: godwit transfer pause %[1]s, then this command again.", terminal.Quote(last.GetId())),
 			Message: fmt.Sprintf("transfer %s writes to %s now, with other options", last.GetId(), address.Printable(last.GetDestination().GetUrl())),
 		}
 	}

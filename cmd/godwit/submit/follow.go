@@ -33,7 +33,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
-			d.Note(progress.Name(next) + ": begins again, because what is stored cannot be gone on with: the content has changed, or the server sends no parts")
+			d.Note(progress.Name(next) + ": starting over, because the file has changed or the server does not support range requests")
 			restarts = n
 		}
 		t = next
@@ -55,7 +55,7 @@ func withReason(err error, t *pb.Transfer, why string) error {
 	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
 		return err
 	}
-	return &failure.Error{Code: failure.CodeTimedOut, Message: fmt.Sprintf("%s; %s: %s", cli.ErrTimedOut, progress.Name(t), why), Err: err}
+	return &failure.Error{Code: failure.CodeTimedOut, Message: fmt.Sprintf("%s; %s: %s", cli.Describe(err).GetMessage(), progress.Name(t), why), Err: err}
 }
 
 // repairAdvice returns how to resume a transfer that waits for its user, or "".
@@ -63,11 +63,11 @@ func repairAdvice(t *pb.Transfer) string {
 	id := terminal.Quote(t.GetId())
 	switch {
 	case slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION):
-		return fmt.Sprintf("%s waits: it was paused\n  To go on: godwit transfer resume %s", progress.Name(t), id)
+		return fmt.Sprintf("%s waits: it was paused\n  To resume: godwit transfer resume %s", progress.Name(t), id)
 	case !slices.Contains(t.GetPauseReasons(), pb.Transfer_RECOVERABLE_ERROR):
 		return ""
 	}
-	return fmt.Sprintf("%s waits: %s\n  To go on: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
+	return fmt.Sprintf("%s waits: %s\n  To resume: godwit transfer set %s --url … (or -H …), then godwit transfer resume %s",
 		progress.Name(t), progress.Reason(t), id, id)
 }
 
@@ -77,7 +77,7 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	q := acquirer{s: s, note: j.note, start: true, derivedID: !j.CustomID}
 	found, err := q.acquire(ctx, want)
 	if err != nil {
-		return err
+		return j.explain(want, err)
 	}
 	// Reading does not resume a transfer whose node has ended; following does.
 	var last *pb.Transfer
@@ -97,7 +97,7 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 			s.PauseAll(found.t)
 			j.printNextSteps(s, found.t, context.Cause(ctx))
 		case client.ErrorOf(last) != nil:
-			return j.advise(last, client.ErrorOf(last))
+			return j.explain(last, client.ErrorOf(last))
 		}
 		return err
 	}

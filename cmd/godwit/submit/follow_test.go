@@ -10,8 +10,8 @@ import (
 // A command says how a transfer that does not go on by itself is resumed.
 func TestRepairAdvice(t *testing.T) {
 	for reason, want := range map[pb.Transfer_PauseReason]string{
-		pb.Transfer_APPLICATION:       "To go on: godwit transfer resume a",
-		pb.Transfer_RECOVERABLE_ERROR: "To go on: godwit transfer set a --url",
+		pb.Transfer_APPLICATION:       "To resume: godwit transfer resume a",
+		pb.Transfer_RECOVERABLE_ERROR: "To resume: godwit transfer set a --url",
 		pb.Transfer_SYSTEM_POLICY:     "",
 	} {
 		got := repairAdvice(&pb.Transfer{Id: "a", PauseReasons: []pb.Transfer_PauseReason{reason}})

@@ -15,6 +15,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
@@ -52,7 +53,7 @@ func (j *Job) Detached() bool { return j.detach }
 func (j *Job) AddWaiting(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&j.detach, "detach", false, "submit the work to --server and exit without waiting")
-	fs.DurationVar(&j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
+	option.TimeoutVar(fs, &j.timeout, "timeout", 0, "stop waiting after this time, such as 10m, with exit code 10; run the command again to resume")
 	j.Target.Add(cmd)
 	j.Quiet.Add(fs)
 	j.App.AddOutput(cmd)
@@ -61,7 +62,7 @@ func (j *Job) AddWaiting(cmd *cobra.Command) {
 // RunWithTimeout runs work for as long as the flags allow.
 func (j *Job) RunWithTimeout(ctx context.Context, work func(context.Context) error) error {
 	if j.detach && len(j.Target.Servers) == 0 {
-		return failure.Usagef("--detach needs --server: without one this process does the work")
+		return failure.Usagef("--detach needs --server: without a server this process does the work")
 	}
 	ctx, cancel := cli.WithTimeout(ctx, j.timeout)
 	defer cancel()
@@ -75,7 +76,7 @@ func (j *Job) One(ctx context.Context, s *session.Session, want *pb.Transfer) er
 	found, err := q.acquire(ctx, want)
 	if err != nil {
 		j.printNextSteps(s, want, err)
-		return err
+		return j.explain(want, err)
 	}
 	if secret := found.t.GetResolver().GetSecret(); secret != "" {
 		fmt.Fprintf(j.App.Stderr, "The resolver's secret, shown here only: %s\n", secret)
@@ -137,7 +138,7 @@ func (j *Job) printWarnings(name string, t *pb.Transfer) {
 // printAnswerHint prints how to read the response to an upload.
 func (j *Job) printAnswerHint(w io.Writer, t *pb.Transfer) {
 	if n := t.GetResponse().GetBodyBytes(); n > 0 && t.GetDirection() == pb.Transfer_UPLOAD {
-		fmt.Fprintf(w, "The answer has %s: %s\n", terminal.Bytes(n), terminal.QuoteAll(j.command("cat", t.GetId())))
+		fmt.Fprintf(w, "The response has %s: %s\n", terminal.Bytes(n), terminal.QuoteAll(j.command("cat", t.GetId())))
 	}
 }
 
@@ -162,7 +163,7 @@ func (j *Job) finish(t *pb.Transfer, elapsed time.Duration, fetched int64) error
 		if !j.Quiet.Quiet && j.App.Format == cli.Table {
 			j.printAnswerHint(j.App.Stderr, t)
 		}
-		return j.advise(t, err)
+		return j.explain(t, err)
 	}
 	j.printWarnings(progress.Name(t), t)
 	return j.App.Print(t, func(w io.Writer) {
@@ -181,16 +182,16 @@ func (j *Job) printNextSteps(s *session.Session, t *pb.Transfer, err error) {
 	}
 	switch {
 	case s.Embedded() && interruptsUnrepeatable(t):
-		fmt.Fprintln(j.App.Stderr, "The request was cut off, and may have been carried out: look at the server. This command does not repeat it.")
+		fmt.Fprintln(j.App.Stderr, "The request was cut off, and the server may have processed it: check on the server. This command does not repeat it.")
 	case !s.Embedded():
-		fmt.Fprintf(j.App.Stderr, "The transfer goes on. To watch it: %s\n", terminal.QuoteAll(j.command("watch", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "The transfer continues. To watch it: %s\n", terminal.QuoteAll(j.command("watch", t.GetId())))
 	case j.FromStdin && t.GetId() == "":
 	case j.FromStdin:
-		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To go on: %s\n", terminal.QuoteAll(j.command("resume", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", terminal.QuoteAll(j.command("resume", t.GetId())))
 	default:
-		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To go on: %s\n", terminal.SameCommand(j.App.Args))
+		fmt.Fprintf(j.App.Stderr, "The transfer is paused. To resume: %s\n", terminal.SameCommand(j.App.Args))
 	}
 	if s.Embedded() && t.GetId() != "" {
-		fmt.Fprintf(j.App.Stderr, "To give up and remove what is stored: %s\n", terminal.QuoteAll(j.command("cancel", t.GetId())))
+		fmt.Fprintf(j.App.Stderr, "To cancel and delete the partial data: %s\n", terminal.QuoteAll(j.command("cancel", t.GetId())))
 	}
 }

@@ -88,7 +88,7 @@ func TestPrintAnswerHint(t *testing.T) {
 	var b strings.Builder
 	j := &Job{Target: session.Target{DataDir: "/my data"}}
 	j.printAnswerHint(&b, &pb.Transfer{Id: "x", Direction: pb.Transfer_UPLOAD, Response: &pb.Response{BodyBytes: 70 << 10}})
-	if b.String() != "The answer has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n" {
+	if b.String() != "The response has 70.0 KiB: godwit transfer cat x --data-dir '/my data'\n" {
 		t.Error(b.String())
 	}
 }

@@ -54,7 +54,7 @@ func details(w io.Writer, t *pb.Transfer, now time.Time) {
 		{"canceled by", strings.TrimSpace(t.GetCanceledBy() + " " + t.GetCancelReason())},
 		{"body", t.GetBodySource().GetUrl()},
 		{"resolver", t.GetResolver().GetUrl()},
-		{"fails unless attended to by", terminal.Stamp(t.GetAttentionDeadline())},
+		{"fails unless resumed by", terminal.Stamp(t.GetAttentionDeadline())},
 		{"etag", t.GetEtag()},
 	})
 	attemptTable(w, t.GetAttemptHistory())

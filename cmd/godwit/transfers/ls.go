@@ -84,10 +84,10 @@ func (f *lsFlags) filter() (*pb.ListTransfersRequest, error) {
 		return nil, err
 	}
 	if f.newestFirst && (f.sort != "" || f.reverse) {
-		return nil, failure.Usagef("--newest-first is an order of its own; with --sort use --reverse")
+		return nil, failure.Usagef("--newest-first cannot be combined with --sort; use --reverse")
 	}
 	if f.limit < 0 {
-		return nil, failure.Usagef("--limit: a list has no less than nothing; 0 is all")
+		return nil, failure.Usagef("--limit must not be negative; 0 lists all")
 	}
 	filter.PageSize, filter.NewestFirst = session.PageSize, f.newestFirst
 	if f.limit > 0 {

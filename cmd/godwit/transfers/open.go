@@ -24,7 +24,7 @@ URL expires, anyone who has it can read this one file.`,
 		Args: cli.Arguments(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(t.Servers) == 0 {
-				return failure.Usagef("a URL needs a server that answers it: give --server, or read with 'godwit transfer cat'")
+				return failure.Usagef("the URL needs a server; pass --server, or read with 'godwit transfer cat'")
 			}
 			ttl, err := option.ParseDuration(validity)
 			if err != nil {

@@ -114,7 +114,7 @@ func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, err
 	}
 	r.RemoveHeaders, r.ReplaceHeaders = f.remove, f.replace
 	if proto.Equal(r, &pb.UpdateTransferRequest{Etag: f.etag}) {
-		return nil, failure.Usagef("nothing is to be changed: give --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --while-attached, --group or --completion-group")
+		return nil, failure.Usagef("nothing to change; pass --url, -H, --priority, --cost-policy, --limit-rate, --start-at, --while-attached, --group or --completion-group")
 	}
 	return r, nil
 }

@@ -11,6 +11,7 @@ import (
 	"godwit/client"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
@@ -41,7 +42,7 @@ while you watch them.`,
 			return w.target.With(ctx, a, func(s *session.Session) error { return w.run(ctx, s, ids) })
 		},
 	}
-	cmd.Flags().DurationVar(&w.timeout, "timeout", 0, "stop watching after this time, such as 10m, with exit code 10")
+	option.TimeoutVar(cmd.Flags(), &w.timeout, "timeout", 0, "stop watching after this time, such as 10m, with exit code 10")
 	w.target.Add(cmd)
 	w.quiet.Add(cmd.Flags())
 	a.AddOutput(cmd)
@@ -55,7 +56,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	}
 	if len(ids) == 0 {
 		if !w.quiet.Quiet {
-			fmt.Fprintln(w.a.Stderr, "nothing is under way")
+			fmt.Fprintln(w.a.Stderr, "there are no unfinished transfers")
 		}
 		return nil
 	}
@@ -138,7 +139,7 @@ func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.T
 	slices.Sort(ids)
 	return &failure.Error{
 		Code: failure.CodeInterrupted, Message: "no command works on " + terminal.Counted(len(ids), "transfer", "transfers") + " of this data folder",
-		Advice: "To go on: run the command of the transfer again, or " + terminal.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
+		Advice: "To resume: run the command of the transfer again, or " + terminal.QuoteAll(append([]string{"godwit", "transfer", "resume"}, ids...)),
 	}
 }
 
@@ -180,5 +181,5 @@ func resultError(last map[string]*pb.Transfer) error {
 	case len(last) == 1:
 		return one
 	}
-	return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers have no result", failed, len(last))}
+	return &failure.Error{Code: failure.CodeSomeFailed, Message: fmt.Sprintf("%d of %d transfers failed or were canceled", failed, len(last))}
 }

@@ -189,7 +189,7 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	}
 	port, err := strconv.ParseUint(portOf(u), 10, 16)
 	if err != nil {
-		return errcode.Errorf(errcode.URLHost, "the URL's port is no port")
+		return errcode.Errorf(errcode.URLHost, "the URL has an invalid port")
 	}
 	at := func(a netip.Addr) error { return p.CheckAddr(netip.AddrPortFrom(a, uint16(port))) }
 	host := u.Hostname()

@@ -37,12 +37,12 @@ func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
 	if err != nil || ref.User != nil || ref.Opaque != "" && locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is no URL")
+		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not a URL")
 	}
 	if ref.Scheme == "" {
 		raw = base.ResolveReference(ref).String()
 	} else if !locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
-		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to something else than http or https")
+		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that is not http or https")
 	}
 	u, e := Parse(raw)
 	if e != nil {

@@ -44,7 +44,7 @@ func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 		return nil, errcode.Errorf(errcode.Range, "the server does not report the size and the modification time that it reported before")
 	}
 	if f.Size >= 0 && (req.Size >= 0 && req.Size != f.Size || req.Offset > f.Size) {
-		return nil, backend.Changed("its size is another")
+		return nil, backend.Changed("its size differs")
 	}
 	if f.Size < 0 || req.Whole && !req.DescribesOnly() {
 		r.Size, r.Offset, r.Length, r.Ranges = content.UnknownSize, 0, content.UnknownSize, false

@@ -23,7 +23,7 @@ func (d *Upload) trusts(home, target *url.URL) bool {
 
 func elsewhere(u *url.URL) *errcode.Error {
 	return SendError(errcode.Errorf(errcode.RedirectBody,
-		"the content would go to %s, which is another server than the one that was named; --allow-upload-host %s allows it", originOf(u), originOf(u)), u)
+		"the content would go to %s, which is not the server of the URL; --allow-upload-host %s allows it", originOf(u), originOf(u)), u)
 }
 
 // Resource is the URL of an upload that the server has made, of the values of a
@@ -80,7 +80,7 @@ func withinOrigin(home, to *url.URL) []string {
 func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL, *errcode.Error) {
 	locations := header["Location"]
 	if len(locations) != 1 || locations[0] == "" {
-		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect does not say where to")
+		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
 	}
 	to, e := location.Resolve(from, locations[0])
 	switch {

@@ -79,7 +79,7 @@ func (r *Reply) Failed(code errcode.Code, format string, args ...any) *Failure {
 
 // Forgotten is the failure of an answer that says that there is no such upload.
 func (r *Reply) Forgotten() *Failure {
-	f := r.Failed(errcode.SessionLost, "the server has forgotten the upload: it answered %d", r.Status)
+	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it answered %d", r.Status)
 	f.Lost = true
 	return f
 }

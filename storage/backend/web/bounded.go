@@ -79,7 +79,7 @@ func (s *rangeSeries) next() error {
 	defer s.mu.Unlock()
 	_ = s.body.Close() // it was read to its end
 	if s.body = r.Body; r.Offset != s.offset {
-		return errcode.Errorf(errcode.RangeIgnored, "the server sends everything where a part was asked for")
+		return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func leadsOn(status int, h http.Header) bool {
 // next is the hop that a redirect asks for.
 func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if len(locations) == 0 || locations[0] == "" {
-		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect does not say where to")
+		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
 	}
 	target, e := location.Resolve(h.url, locations[0])
 	if e != nil {

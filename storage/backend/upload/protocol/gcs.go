@@ -124,7 +124,7 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 // finish is the answer to the last chunk.
 func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Failure) {
 	if end < size {
-		return nil, r.Failed(errcode.UploadProtocol, "the server took the upload for complete after %d bytes of %d", end, size)
+		return nil, r.Failed(errcode.UploadProtocol, "the server considered the upload complete after %d bytes of %d", end, size)
 	}
 	return r.Answer(), nil
 }

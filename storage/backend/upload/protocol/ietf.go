@@ -181,9 +181,9 @@ func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
 func ietfRefused(r *upload.Reply) *upload.Failure {
 	switch problem := problemOf(r); {
 	case r.Status == http.StatusBadRequest && problem == "inconsistent-upload-length":
-		return r.Failed(errcode.UploadProtocol, "the server has another length of the upload than the content's")
+		return r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
 	case r.Status == http.StatusBadRequest && problem == "digest-mismatching-values":
-		return r.Failed(errcode.UploadChecksum, "what arrived has another digest than what was sent")
+		return r.Failed(errcode.UploadChecksum, "the data that arrived does not match the digest that was sent")
 	case r.Status == http.StatusLocked:
 		return r.Failed(errcode.UploadLocked, "the server still serves an earlier request for this upload")
 	}
@@ -202,16 +202,16 @@ func (ietf) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found
 	}
 	offset, ok := fieldInteger(r.Header, "Upload-Offset")
 	if !ok || offset > d.Size {
-		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the server does not say how much of the upload it has")
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
 	if size, ok := fieldInteger(r.Header, "Upload-Length"); ok && size != d.Size {
-		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the server's upload is of another length than the content")
+		return upload.Found{}, r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
 	}
 	limit, _ := limitOf(r.Header)
 	found := upload.Found{Offset: offset, Expires: limit.expires(time.Now())}
 	if upload.Complete(r.Header) {
 		if offset != d.Size {
-			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "the server took %d bytes for all of %d", offset, d.Size)
+			return upload.Found{}, r.Failed(errcode.UploadIncomplete, "the server considered the upload complete after %d of %d bytes", offset, d.Size)
 		}
 		found.Answer = r.Answer()
 	}

@@ -76,7 +76,7 @@ func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part
 		return refusedByS3(r)
 	}
 	if part.Ref = r.Header.Get("Etag"); part.Ref == "" {
-		return r.Failed(errcode.UploadProtocol, "the answer to a part has no ETag")
+		return r.Failed(errcode.UploadProtocol, "the response to a part has no ETag")
 	}
 	return nil
 }

@@ -56,11 +56,11 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 		return nil, failedLate(r, code)
 	case r.Broken:
 		// The service answers 200 before it knows.
-		e := errcode.Errorf(errcode.Reset, "the server's answer did not come whole")
+		e := errcode.Errorf(errcode.Reset, "the server's response was cut off")
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
 	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
 		// Whoever says so is not the service.
-		f = r.Failed(errcode.UploadProtocol, "the server's answer to the completion of the upload is none of S3")
+		f = r.Failed(errcode.UploadProtocol, "the response to the completion of the upload is not an S3 response")
 		if _, f = p.object(ctx, c, d, parts, f); f != nil {
 			return nil, f
 		}
@@ -107,7 +107,7 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 		return p.object(ctx, c, d, parts, gone)
 	case !sent:
 		e.Code, gone.Unknown = errcode.MaybeDuplicate, true
-		e.Message = "the server does not know the multipart upload any more, and nobody knows whether it was completed"
+		e.Message = "the server does not know the multipart upload any more, so it may or may not have been completed"
 	}
 	return nil, gone
 }

@@ -91,9 +91,9 @@ func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 func (s *tusServer) refuses(d *upload.Upload) *errcode.Error {
 	switch {
 	case len(s.versions) > 0 && !slices.Contains(s.versions, tusVersion):
-		return errcode.Errorf(errcode.UploadProtocol, "the server does not speak tus %s", tusVersion)
+		return errcode.Errorf(errcode.UploadProtocol, "the server does not support tus %s", tusVersion)
 	case s.maxSize >= 0 && d.Size > s.maxSize:
-		return errcode.Errorf(errcode.UploadTooLarge, "the server takes %d bytes, the content has %d", s.maxSize, d.Size)
+		return errcode.Errorf(errcode.UploadTooLarge, "the server accepts at most %d bytes, but the upload has %d", s.maxSize, d.Size)
 	}
 	return nil
 }
@@ -177,11 +177,11 @@ func tusExpires(h http.Header) time.Time {
 func tusRefused(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPreconditionFailed:
-		return r.Failed(errcode.UploadProtocol, "the server does not speak tus %s", tusVersion)
+		return r.Failed(errcode.UploadProtocol, "the server does not support tus %s", tusVersion)
 	case http.StatusLocked:
 		return r.Failed(errcode.UploadLocked, "the server still serves an earlier request for this upload")
 	case statusChecksum:
-		return r.Failed(errcode.UploadChecksum, "what arrived has another checksum than what was sent")
+		return r.Failed(errcode.UploadChecksum, "the data that arrived does not match the checksum that was sent")
 	}
 	return r.Refused()
 }
@@ -211,10 +211,10 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	}
 	offset, ok := answers.Number(r.Header.Get("Upload-Offset"))
 	if !ok || offset > u.size {
-		return 0, nil, r.Failed(errcode.UploadProtocol, "the server does not say how much of the upload it has")
+		return 0, nil, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
 	if size := r.Header.Get("Upload-Length"); size != "" && size != strconv.FormatInt(u.size, 10) {
-		return 0, nil, r.Failed(errcode.UploadProtocol, "the server's upload is of another length than the content")
+		return 0, nil, r.Failed(errcode.UploadProtocol, "the upload on the server has a different length than the file")
 	}
 	return offset, r, nil
 }
@@ -280,7 +280,7 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 	}
 	offset, ok := answers.Number(r.Header.Get("Upload-Offset"))
 	if !ok {
-		return upload.Added{}, r.Failed(errcode.UploadProtocol, "the server does not say how much of the upload it has")
+		return upload.Added{}, r.Failed(errcode.UploadProtocol, "the server does not report the upload offset")
 	}
 	return upload.Added{Offset: offset, Expires: tusExpires(r.Header), Answer: r.Answer(), Complete: offset == u.size}, nil
 }

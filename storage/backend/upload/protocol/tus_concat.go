@@ -214,7 +214,7 @@ func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Tim
 	if ctx.Err() == nil && time.Now().Before(until) {
 		return nil
 	}
-	e := errcode.Errorf(errcode.Timeout, "the server did not put the parts together in time; --first-byte-timeout gives it more")
+	e := errcode.Errorf(errcode.Timeout, "the server did not put the parts together in time; raise --first-byte-timeout")
 	e.Op = "send"
 	return &upload.Failure{Err: e, Unknown: true}
 }

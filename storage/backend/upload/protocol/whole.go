@@ -40,7 +40,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	case reply.Accepted():
 		return reply.Located(), nil
 	case answers.IsRedirect(reply.Status):
-		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that must not be made twice, and may have carried it out")
+		f = reply.Failed(errcode.RedirectBad, "the server redirects a request that is not safe to repeat, and may have processed it")
 		f.Unknown = true
 		return nil, f
 	}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// statusServer responds to /NNN with that status, and to all other paths with a small file.
+func statusServer(t *testing.T) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if status, err := strconv.Atoi(r.URL.Path[1:]); err == nil {
+			w.WriteHeader(status)
+			return
+		}
+		w.Header().Set("ETag", `"1"`)
+		http.ServeContent(w, r, "", time.Unix(1e9, 0), strings.NewReader("\x00content"))
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+// outputOf runs a command with a data folder below dir, and returns all that it prints.
+func outputOf(t *testing.T, dir string, args ...string) string {
+	var stdout, stderr strings.Builder
+	run(t.Context(), append(args, "--data-dir", filepath.Join(dir, "data")), nil, &stdout, &stderr)
+	return stdout.String() + stderr.String()
+}
+
+func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
+	url, dir := statusServer(t), t.TempDir()
+	for name, content := range map[string]string{"mine": "mine", "SUMS": strings.Repeat("0", 64) + "  b\n" + strings.Repeat("1", 64) + "  c\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expand := strings.NewReplacer("$URL", url, "$HOST", strings.TrimPrefix(url, "http://"), "$DIR", dir).Replace
+	for _, c := range []struct{ command, want string }{
+		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: the server answered 404 Not Found [http.status]\n  Check the URL.\n"},
+		{"get -q $URL/418 $DIR/b", "$URL/418: the server answered 418 I'm a teapot [http.status]\n"},
+		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server answered 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired.\n"},
+		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responds with plain HTTP, not TLS; use http:// [tls.handshake]\n"},
+		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  Pass --if-exists overwrite or --if-exists skip, or --if-newer to replace the file only if it has changed.\n"},
+		{"get -q $URL/a $DIR/e --checksum sha512:abc", "sha512 has 128 hexadecimal digits, but this value has 3 characters [checksum.invalid]\n"},
+		{"get -q $URL/a $DIR/f --checksum-file $DIR/SUMS", "$DIR/SUMS has no entry for f [checksum.invalid]\n"},
+		{"transfer show nightly", "there is no transfer with the ID nightly [transfer.not_found]\n  Check the ID with 'godwit transfer ls'.\n"},
+	} {
+		if got, want := outputOf(t, dir, strings.Fields(expand(c.command))...), "godwit: "+expand(c.want); got != want {
+			t.Errorf("%s:\ngot  %q\nwant %q", c.command, got, want)
+		}
+	}
+}
+
+func TestListSummarySaysWhatWasDownloaded(t *testing.T) {
+	url, dir := statusServer(t), t.TempDir()
+	list := filepath.Join(dir, "list")
+	for _, c := range []struct{ names, want string }{
+		{"a b", `^2/2 files, 16 B: 2 downloaded, 0 kept  \S+ \(.*/s\)\n$`},
+		{"a b", `^2/2 files, 16 B: 0 downloaded, 2 kept  \S+\n$`},
+		{"a b c", `^3/3 files, 24 B: 1 downloaded \(8 B\), 2 kept `},
+		{"a 404", `^1/2 files, 1 failed, 8 B: 0 downloaded, 1 kept .*\n.*/out/404: .*/404: the server answered 404`},
+	} {
+		if err := os.WriteFile(list, []byte(url+"/"+strings.ReplaceAll(c.names, " ", "\n"+url+"/")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := outputOf(t, dir, "get", "-i", list, dir+"/out/", "--if-newer", "--no-progress"); !regexp.MustCompile(c.want).MatchString(got) {
+			t.Errorf("%s: got %q, want %s", c.names, got, c.want)
+		}
+	}
+}
+
+// If the node does not catch the signal, the signal ends the test process.
+func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	stdout, written := io.Pipe()
+	exit := make(chan int)
+	args := []string{"serve", "--data-dir", t.TempDir(), "--api-addr", "127.0.0.1:0", "--remote-addr", "127.0.0.1:0", "--gossip-addr", "127.0.0.1:0"}
+	go func() {
+		code := run(ctx, args, nil, written, io.Discard)
+		written.Close()
+		exit <- code
+	}()
+	api, err := bufio.NewReader(stdout).ReadString('\n')
+	if err != nil {
+		t.Fatalf("serve ended with exit code %d", <-exit)
+	}
+	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
+		t.Error(err)
+	}
+	if code := run(ctx, []string{"transfer", "ls", "--server", strings.TrimSpace(api)}, nil, io.Discard, io.Discard); code != 0 {
+		t.Errorf("after SIGHUP, transfer ls has the exit code %d", code)
+	}
+	stop()
+	if code := <-exit; code != 0 {
+		t.Errorf("serve ended with exit code %d", code)
+	}
+}

@@ -1,0 +1,89 @@
+package progress
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"godwit/cmd/godwit/terminal"
+	pb "godwit/protos/godwit/v1"
+)
+
+// Widths of the columns of a bar's line in characters, each with the spaces around it.
+const (
+	percentWidth = 6
+	amountWidth  = 21
+	paceWidth    = 24
+	nodeWidth    = 13
+	minNameWidth = 8
+	minBarWidth  = 8
+	maxBarWidth  = 32
+)
+
+// layout has the widths of the parts of a bar's line. A narrow terminal loses the node first, then
+// the amount, and then the rate.
+type layout struct{ name, bar, amount, pace, node int }
+
+func layoutFor(columns int) layout {
+	var l layout
+	if columns >= 50 {
+		l.pace = paceWidth
+	}
+	if columns >= 76 {
+		l.amount = amountWidth
+	}
+	if columns >= 110 {
+		l.node = nodeWidth
+	}
+	// The last column stays empty, because some terminals wrap a full line.
+	room := columns - 1 - percentWidth - l.amount - l.pace - l.node
+	l.bar = min(max(room*2/5, minBarWidth), maxBarWidth)
+	l.name = max(room-l.bar, minNameWidth)
+	return l
+}
+
+// left is the text before a bar, right the text after it. Fixed widths keep the bars aligned.
+func (v *view) left(l layout) string {
+	return fmt.Sprintf("%s %s ", fit(Name(v.t), l.name), Percent(v.t))
+}
+
+func (v *view) right(l layout) string {
+	amount, node, room := "", "", l.amount+l.pace+l.node
+	if l.amount > 0 {
+		amount = fmt.Sprintf(" %-*s", l.amount-1, Amount(v.t))
+	}
+	if l.node > 0 {
+		node = terminal.Printable(v.t.GetOwner().GetNode())
+	}
+	var text string
+	switch v.t.GetStatus() {
+	case pb.Transfer_RUNNING:
+		pace := fmt.Sprintf("%11s  %s", rateText(&v.meter), etaText(&v.meter, Total(v.t)))
+		text = fmt.Sprintf("%s %-*s %s", amount, paceWidth-1, cmp.Or(answerDue(v.t), pace), node)
+	case pb.Transfer_COMPLETED:
+		text = fmt.Sprintf("%s %11s  %-10s %s", amount, "", "done", node)
+	default:
+		status := " " + terminal.List(StatusText(v.t), retryText(v.t, time.Now()))
+		if text = amount + status; utf8.RuneCountInString(text) > room {
+			text = status
+		}
+	}
+	if room == 0 {
+		return ""
+	}
+	return strings.TrimRight(fit(strings.TrimRight(text, " "), room), " ")
+}
+
+// fit pads or shortens a text to a width in characters; the end of a file name
+// tells more than its middle.
+func fit(s string, width int) string {
+	n := utf8.RuneCountInString(s)
+	if n <= width {
+		return s + strings.Repeat(" ", width-n)
+	}
+	r := []rune(s)
+	tail := width / 3
+	return string(r[:width-tail-1]) + "…" + string(r[n-tail:])
+}
