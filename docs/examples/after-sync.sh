@@ -1,5 +1,5 @@
 #!/bin/sh
-# godwit runs this script after every run, with the event as JSON on standard input.
+# This script runs after every run of the sync, with the event as JSON on standard input.
 set -eu
 event=$(cat)
 status=$(printf '%s' "$event" | jq -r .data.status)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Submit downloads to a godwit service, and wait for the signed webhook.
+"""Submit downloads to a service, and wait for the signed webhook.
 
 Usage: download.py SERVER FOLDER URL[#SHA256]...
 """
