@@ -13,9 +13,12 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+	"google.golang.org/protobuf/proto"
 
+	"godwit/actors/record"
 	"godwit/chaos/nodes"
 	"godwit/client"
+	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/ftp/ftptest"
 	"godwit/storage/backend/sftp/sftptest"
@@ -98,7 +101,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	const size, crawl = 72 * mib, mib / 4
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	c, _ := threeNodes(ctx, t)
+	c, state := threeNodes(ctx, t)
 	content := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte{7}).Read(content)
 	files, far := nodes.Files(filepath.Dir(c.Nodes()[0].Log)), t.TempDir()
@@ -156,6 +159,12 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 			t.Fatalf("%v\n%s", err, c.Tails())
 		}
 	}
+	// An upload resumes at its last checkpoint, and checkpoints are rare when the disk is busy.
+	for recordedOffset(t, state, ids["upload"]) < size/4 {
+		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
+			t.Fatalf("%v\n%s", err, c.Tails())
+		}
+	}
 	victim.Kill()
 	for _, at := range all {
 		limit(at.name, 0)
@@ -172,6 +181,20 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 			t.Errorf("%s: %d bytes were moved twice", at.name, again)
 		}
 	}
+}
+
+// recordedOffset returns the offset at which another node would resume an upload.
+func recordedOffset(t *testing.T, state *s3test.Fake, id string) int64 {
+	t.Helper()
+	envelope, err := record.OpenEnvelope(state.Objects()["state/cluster/"+record.TransferKey(id)])
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored := &recordpb.Transfer{}
+	if err := proto.Unmarshal(envelope.GetBody(), stored); err != nil {
+		t.Fatal(err)
+	}
+	return stored.GetSession().GetOffset()
 }
 
 // createOn starts a transfer into a folder, with an id that belongs to a node.
