@@ -22,6 +22,8 @@ var notPlaces = map[string]string{
 	"internal/network/proxy.go proxyPort":            "a proxy",
 	"internal/network/proxy.go parseProxy":           "a proxy",
 	"internal/network/egress/policy.go CheckWebhook": "a webhook",
+	"internal/network/framing/header.go parseStatus": "the version in a status line",
+	"internal/network/framing/reader.go checkStart":  "the version in a status line",
 	"internal/network/tunnel.go newProxyDialer":      "a proxy",
 	"internal/webhook/webhook.go sameReceiver":       "a webhook",
 	"internal/webhook/webhook.go send":               "a webhook",

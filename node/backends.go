@@ -29,10 +29,12 @@ func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, 
 		r.Register(backend.Fixed(file.New(files)), "file")
 	}
 	r.Register(s3backend.Driver(n.s3Config(rules.Namespace(), config, objects)), "s3")
-	r.RegisterClient(web.New(routes), "http", "https")
+	webClient, ftpClient := web.New(routes), ftp.New(config)
+	webClient.FTP, webClient.Cookies, ftpClient.Gateway = ftpClient, config.Cookies, webClient.OpenByGateway
+	r.RegisterClient(webClient, "http", "https")
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(hf.New(routes, hub), "hf")
-	r.RegisterClient(ftp.New(config), "ftp", "ftps")
+	r.RegisterClient(ftpClient, "ftp", "ftps")
 	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
 	return r
 }

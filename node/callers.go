@@ -22,11 +22,14 @@ import (
 	"godwit/transfer/locator"
 )
 
+// Cookies are the cookies of a command.
+type Cookies = callers.Cookies
+
 // ownSettings returns the settings and the secrets of the command in this process.
 func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
 	s := callers.Settings{
 		SSH:   SSH{User: cfg.SSH.User, Agent: callers.Absolute(cfg.SSH.Agent)},
-		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(), Hub: hf.FromEnvironment(),
+		Netrc: callers.Absolute(cfg.Netrc), Trust: callers.OwnTrust(), Umask: dir.Umask(), Hub: hf.FromEnvironment(), Cookies: cfg.Cookies,
 	}
 	for _, path := range cfg.SSH.KnownHosts {
 		s.SSH.KnownHosts = append(s.SSH.KnownHosts, callers.Absolute(path))
@@ -54,6 +57,7 @@ func (n *Node) openCallers() error {
 func (n *Node) openCaller(settings callers.Settings, secrets callers.Secrets) (*backend.Resolver, error) {
 	config := n.routes.Config()
 	config.RootCAs, config.Login = settings.Trust.Roots(), secrets.Login
+	config.Cookies = settings.Cookies.Jar()
 	routes, err := network.New(config)
 	if err != nil {
 		return nil, err

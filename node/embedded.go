@@ -53,6 +53,8 @@ type EmbedConfig struct {
 	Login func(host string) (name, password string, ok bool)
 	// Netrc is the path of the file that Login reads.
 	Netrc string
+	// Cookies apply to the downloads from http:// and https:// URLs.
+	Cookies Cookies
 	// SSH is what the user has set up for ssh.
 	SSH SSH
 }

@@ -63,9 +63,18 @@ func (s *State) fallback(kind FallbackKind) *Fallback {
 	return &s.Fallbacks[i]
 }
 
+// SourceScheme returns the scheme of the server that delivers the content: that of the source in use,
+// or of the FTP server to which the source redirects.
+func (s *State) SourceScheme() locator.Scheme {
+	if v := s.Gen.Validator; v.FromFileServer() {
+		return locator.SchemeOf(v.Resource)
+	}
+	return locator.SchemeOf(s.SourceURL())
+}
+
 // MaxConnections returns the limit for connections to the source in use, 0 for automatic.
 func (s *State) MaxConnections() int {
-	most := cmp.Or(s.Spec.Connections, locator.SchemeOf(s.SourceURL()).Connections)
+	most := cmp.Or(s.Spec.Connections, s.SourceScheme().Connections)
 	if f := s.fallback(FallbackConnections); f != nil && f.Connections > 0 && (most == 0 || f.Connections < most) {
 		most = f.Connections
 	}

@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"godwit/transfer/errcode"
-	"godwit/transfer/locator"
 )
 
 // provesVersion reports whether a response that does not contradict the stored bytes may be joined
@@ -12,7 +11,7 @@ func (m *machine) provesVersion(ev Opened) bool {
 	switch {
 	case ev.Offset > 0:
 		return true
-	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && locator.SchemeOf(m.SourceURL()).ReadsUnchecked():
+	case ev.Size < 0 && m.Gen.Plan.Size >= 0 && m.SourceScheme().ReadsUnchecked():
 		return false
 	}
 	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
@@ -23,7 +22,7 @@ func (m *machine) provesVersion(ev Opened) bool {
 // need not be the last to finish, unless the parts were read in order. A server that copies may ignore
 // the condition on the version.
 func (m *machine) allStored(inOrder bool) {
-	if m.Gen.ServerSide || !inOrder && locator.SchemeOf(m.SourceURL()).ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
+	if m.Gen.ServerSide || !inOrder && m.SourceScheme().ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
 		m.do(CheckSource{})
 		return
 	}

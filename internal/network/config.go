@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"godwit/internal/network/cookies"
 	"godwit/internal/network/egress"
 	"godwit/transfer/remote"
 )
@@ -62,6 +63,8 @@ type Config struct {
 	// Login tells the user's login at a host that a mirror or redirect leads to; nil
 	// for none.
 	Login func(host string) (name, password string, ok bool)
+	// Cookies are those of a command, for its downloads from http:// and https:// URLs; nil for none.
+	Cookies *cookies.Jar
 	// UserAgent is sent unless the user's headers have one. Default "godwit".
 	UserAgent string
 

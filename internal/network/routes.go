@@ -132,7 +132,7 @@ func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
 	if e != nil {
 		return nil, e
 	}
-	if err := c.config.Policy.Check(u, r.proxy != ""); err != nil {
+	if err := c.config.Policy.For(u.Scheme).Check(u, r.proxy != ""); err != nil {
 		return nil, err
 	}
 	t, e := c.through(r)

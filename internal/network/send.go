@@ -2,6 +2,7 @@ package network
 
 import (
 	"net/http"
+	"net/url"
 
 	"godwit/internal/network/digest"
 	"godwit/transfer/errcode"
@@ -30,6 +31,14 @@ func (t *Route) Send(x *Exchange, transport *http.Transport, r *http.Request, au
 	}
 	if t.forwards && !locator.SchemeNamed(r.URL.Scheme).TLS {
 		t.proxy.authorize(r, login, &auth.proxy)
+	}
+	if !locator.SchemeNamed(r.URL.Scheme).OverHTTP() {
+		if !t.forwards {
+			return nil, errcode.Errorf(errcode.Internal, "only an HTTP proxy takes a request for a %s:// URL", r.URL.Scheme)
+		}
+		// Package net/http sends only http:// URLs to a proxy, but an opaque part as it is. Without the
+		// type, proxies convert the line ends of text files.
+		r.URL = &url.URL{Scheme: "http", Host: r.URL.Host, Opaque: r.URL.String() + ";type=i"}
 	}
 	x.isHEAD.Store(r.Method == http.MethodHead)
 	auth.Repeat = false

@@ -83,6 +83,14 @@ func (p *proxyDialer) open(ctx context.Context, network, _ string) (net.Conn, er
 	return nil, errcode.Errorf(errcode.TLSHandshake, "the TLS handshake with the proxy %s failed", p.url.Host)
 }
 
+// ErrNoTunnel is the cause of an error if an HTTP proxy does not support or allow CONNECT.
+var ErrNoTunnel = errors.New("the proxy opens no tunnel")
+
+func noTunnel(e *errcode.Error) error {
+	e.Err = ErrNoTunnel
+	return e
+}
+
 // errChallenged says that CONNECT has to be repeated with the answer to a challenge.
 var errChallenged = errors.New("the proxy has sent a challenge")
 
@@ -145,7 +153,7 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	case !stop():
 		return &net.OpError{Op: "proxyconnect", Net: "tcp", Err: ctx.Err()}
 	case err != nil:
-		return errcode.Errorf(errcode.Connect, "the proxy %s sent no valid response to CONNECT", p.url.Host)
+		return noTunnel(errcode.Errorf(errcode.Connect, "the proxy %s sent no valid response to CONNECT", p.url.Host))
 	case status/100 == 2:
 		return nil
 	case status == http.StatusProxyAuthRequired && login.Refused(header.Values("Proxy-Authenticate")):
@@ -153,8 +161,8 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 	case status == http.StatusProxyAuthRequired:
 		return errProxyAuth(header)
 	case status == http.StatusForbidden, status == http.StatusMethodNotAllowed, status == http.StatusNotImplemented:
-		return errcode.Errorf(errcode.Network, "the proxy %s refuses CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
-			p.url.Host, address, status, http.StatusText(status))
+		return noTunnel(errcode.Errorf(errcode.Network, "the proxy %s refuses CONNECT to %s (%d %s); use a proxy that allows this port, or exclude the host with --no-proxy",
+			p.url.Host, address, status, http.StatusText(status)))
 	}
 	return errcode.Errorf(errcode.Connect, "the proxy %s cannot connect to %s (%d %s)", p.url.Host, address, status, http.StatusText(status))
 }

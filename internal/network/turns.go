@@ -38,9 +38,9 @@ type queue struct {
 type place struct {
 	turns *turns
 	queue *queue
-	// check is turns.check for the queue, guarded against panics.
-	check func()
-	conn  io.Closer
+	// ctx is that of the dial. It only names who is told of a panic.
+	ctx  context.Context
+	conn io.Closer
 	// served: the server has sent something.
 	served atomic.Bool
 	// idle: the connection is open and has no request. Since is when that last changed.
@@ -60,7 +60,7 @@ func (t *turns) join(ctx context.Context, address string) *place {
 		q = &queue{address: address, places: map[*place]struct{}{}}
 		t.servers[address] = q
 	}
-	p := &place{turns: t, queue: q, since: time.Now(), check: panics.Guard(ctx, func() { t.check(q) })}
+	p := &place{turns: t, queue: q, since: time.Now(), ctx: ctx}
 	q.places[p] = struct{}{}
 	p.scheduleCheck()
 	return p
@@ -93,7 +93,7 @@ func (t *turns) check(q *queue) {
 // scheduleCheck must be called with the mutex held.
 func (p *place) scheduleCheck() {
 	if q := p.queue; q.check == nil && len(q.places) > 1 {
-		q.check = time.AfterFunc(turnInterval, p.check)
+		q.check = time.AfterFunc(turnInterval, panics.Guard(p.ctx, func() { p.turns.check(q) }))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 
@@ -28,11 +29,14 @@ const loginTimeout = 10 * time.Second
 
 type (
 	welcome struct{ ID string }
-	// query requests the credentials for Server, or else the login at Host.
+	// query requests the credentials for Server or the login at Host, or reports the cookies that a
+	// response for URL has set.
 	query struct {
-		Number int
-		Server *aws.Server
-		Host   string
+		Number    int
+		Server    *aws.Server
+		Host      string
+		URL       string
+		SetCookie [][]byte
 	}
 	reply struct {
 		Number      int
@@ -80,6 +84,9 @@ func (r *Registry) serve(conn io.ReadWriter) error {
 	command := &remote{out: json.NewEncoder(conn), waiting: map[int]chan reply{}, ended: make(chan struct{})}
 	defer close(command.ended)
 	command.mu.Lock() // no query may precede the welcome
+	if settings.Cookies.File != nil {
+		settings.Cookies.Store = command.storeCookies
+	}
 	id, detach, err := r.Attach(settings, Secrets{Credentials: command.credentials, Login: command.login})
 	if err == nil {
 		defer detach()
@@ -162,6 +169,27 @@ func (c *remote) login(host string) (name, password string, ok bool) {
 	return l.Name, l.Password, l.Found
 }
 
+// storeCookies waits for the command, so that the command has the cookies when the transfer ends.
+func (c *remote) storeCookies(u *url.URL, setCookie []string) {
+	q := query{URL: u.String()}
+	for _, value := range setCookie {
+		q.SetCookie = append(q.SetCookie, []byte(value))
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), loginTimeout)
+	defer cancel()
+	_, _ = c.ask(ctx, q) // a command that has ended needs no cookies
+}
+
+func (c Cookies) store(q query) {
+	var values []string
+	for _, value := range q.SetCookie {
+		values = append(values, string(value))
+	}
+	if u, err := url.Parse(q.URL); err == nil && c.Store != nil {
+		c.Store(u, values)
+	}
+}
+
 // Introduce sends the settings of this process over an upgraded connection. It returns the value of
 // [Header], and a function that replies to the node's queries until the connection ends.
 func Introduce(conn io.ReadWriter, settings Settings, secrets Secrets) (id string, serve func(context.Context), err error) {
@@ -183,6 +211,9 @@ func Introduce(conn io.ReadWriter, settings Settings, secrets Secrets) (id strin
 				return
 			}
 			panics.Go(ctx, func() {
+				if q.URL != "" {
+					settings.Cookies.store(q)
+				}
 				r := secrets.replyTo(ctx, q)
 				writing.Lock()
 				defer writing.Unlock()
@@ -200,7 +231,7 @@ func (s Secrets) replyTo(ctx context.Context, q query) reply {
 		if r.Credentials, err = s.Credentials(ctx, *q.Server); err != nil && !errors.As(err, &r.Err) {
 			r.Err = &aws.CredentialsError{Message: err.Error()}
 		}
-	case s.Login != nil:
+	case q.Host != "" && s.Login != nil:
 		r.Login.Name, r.Login.Password, r.Login.Found = s.Login(q.Host)
 	}
 	return r

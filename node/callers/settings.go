@@ -13,9 +13,11 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io/fs"
+	"net/url"
 	"slices"
 
 	"godwit/actors"
+	"godwit/internal/network/cookies"
 	"godwit/storage/backend/hf"
 	"godwit/storage/s3/aws"
 	"godwit/transfer/locator"
@@ -33,18 +35,37 @@ type SSH struct {
 	Agent string
 }
 
+// Cookies are the cookies of a command.
+type Cookies struct {
+	// File has the cookies to begin with, as [cookies.Jar.Load] reads them.
+	File []byte
+	// Shared is as in [cookies.Jar].
+	Shared bool
+	// Store, if not nil, receives the values of Set-Cookie from each response.
+	Store func(u *url.URL, setCookie []string) `json:"-"`
+}
+
+// Jar returns a new jar with the cookies.
+func (c Cookies) Jar() *cookies.Jar {
+	jar := &cookies.Jar{Shared: c.Shared, Stored: c.Store}
+	jar.Load(string(c.File))
+	return jar
+}
+
 // Settings are what a command takes from its process. All paths are absolute.
 type Settings struct {
 	AWS aws.Settings
 	// AWSError is the reason why the AWS settings cannot be read, or "".
 	AWSError string
 	SSH      SSH
-	// Hub has the only secret among the settings, a token from the environment.
+	// Hub has a secret, a token from the environment.
 	Hub hf.Config
 	// Netrc is the path of the file from which Secrets.Login reads.
 	Netrc string
-	Trust Trust
-	Umask fs.FileMode
+	// Cookies has the other secret, the cookies of the command.
+	Cookies Cookies
+	Trust   Trust
+	Umask   fs.FileMode
 }
 
 // Secrets are the functions that return the secrets of a command.

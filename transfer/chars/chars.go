@@ -1,6 +1,7 @@
 package chars
 
 import (
+	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -33,6 +34,24 @@ func Printable(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// EscapeInvalid percent-encodes the bytes that are not UTF-8, so that different texts stay different.
+func EscapeInvalid(s string) string {
+	if utf8.ValidString(s) {
+		return s
+	}
+	var out []byte
+	for s != "" {
+		r, size := utf8.DecodeRuneInString(s)
+		if r == utf8.RuneError && size == 1 {
+			out = fmt.Appendf(out, "%%%02X", s[0])
+		} else {
+			out = append(out, s[:size]...)
+		}
+		s = s[size:]
+	}
+	return string(out)
 }
 
 // Cut shortens s to at most n bytes without splitting a character.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // Validator identifies one generation of content. Two answers belong together
@@ -56,6 +57,9 @@ func (v Validator) Same(w Validator) bool {
 	}
 	return v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 }
+
+// FromFileServer reports whether redirects have led to an FTP server.
+func (v Validator) FromFileServer() bool { return locator.SchemeOf(v.Resource).ReadsUnchecked() }
 
 // OtherResource reports whether two responses are known to come from different resources.
 func (v Validator) OtherResource(w Validator) bool {

@@ -143,7 +143,7 @@ var codeTable = [...]Info{
 	{NoLength, Permanent, "MISSING_CONTENT_LENGTH_SUPPORT", exitFailed, 502, "Download the file without --random-access."},
 	{RedirectMany, Permanent, "REDIRECT_FAILED", exitFailed, 502, "Use the final URL, or check whether the server requires a login or cookies."},
 	{RedirectBad, Permanent, "REDIRECT_FAILED", exitFailed, 502, "Report the error to the server's operator."},
-	{RedirectScheme, Permanent, "UNEXPECTED_REDIRECTION", exitFailed, 502, "Use a URL that redirects to http or https only."},
+	{RedirectScheme, Permanent, "UNEXPECTED_REDIRECTION", exitFailed, 502, "Use a URL that redirects to http, https, ftp or ftps only."},
 	{Downgrade, Permanent, "HTTPS_TO_HTTP_ON_REDIRECTION", exitFailed, 502, "If an unencrypted connection is acceptable, use the http:// URL directly."},
 	{RedirectBody, Permanent, "REDIRECT_FAILED", exitFailed, 502, "Use the target of the redirect as the URL, or allow it for an upload with --allow-upload-host."},
 

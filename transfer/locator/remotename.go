@@ -39,9 +39,10 @@ func RemoteName(rawURL string) string {
 }
 
 // SafeName converts a name from outside to one that a file can have: one component of at most 255
-// bytes, never hidden. Everything before a separator is removed, as are leading dots.
+// bytes, never hidden. Everything before a separator is removed, as are leading dots. Bytes that are
+// not UTF-8 are percent-encoded.
 func SafeName(name string) string {
-	name = strings.ToValidUTF8(name, "_")
+	name = chars.EscapeInvalid(name)
 	name = name[strings.LastIndexFunc(name, separator)+1:]
 	name = strings.Map(func(r rune) rune {
 		if chars.Unprintable(r) {

@@ -163,6 +163,10 @@ func (s Scheme) OverHTTP() bool { return s.Over != "" }
 // size and time must be compared before and after reading.
 func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 
+// IsRedirectTarget reports whether a web server may redirect a download to this scheme: to a web or an
+// FTP server, but never to where the user's keys apply.
+func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUnchecked() && !s.SSH }
+
 // UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
 func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
 

@@ -176,7 +176,7 @@ func TestRemoteName(t *testing.T) {
 		"http://h/a.%20.":                               "a",
 		"http://h/a%0d%0ab":                             "ab",
 		"http://h/a%E2%80%AEgnp.exe":                    "agnp.exe",
-		"http://h/%ff":                                  "_",
+		"http://h/%ff":                                  "%FF",
 		"http://h/%zz":                                  "%zz",
 		"http://h/" + strings.Repeat("a", 10<<10):       strings.Repeat("a", 255),
 		"http://h/" + strings.Repeat("%C3%BC", 150):     strings.Repeat("ü", 127),

@@ -5,8 +5,10 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
@@ -107,10 +109,19 @@ func decodedWord(name string) string {
 	if decoded, err := new(mime.WordDecoder).DecodeHeader(name); err == nil {
 		name = decoded
 	}
-	if utf8.ValidString(name) {
-		return name
+	return DecodeValue(name)
+}
+
+// DecodeValue converts the value of a header to UTF-8: from ISO 8859-1 if it is text in that encoding,
+// and otherwise with percent-encoding.
+func DecodeValue(value string) string {
+	if utf8.ValidString(value) {
+		return value
 	}
-	return fromLatin1(name)
+	if text := fromLatin1(value); !strings.ContainsFunc(text, unicode.IsControl) {
+		return text
+	}
+	return chars.EscapeInvalid(value)
 }
 
 func fromLatin1(s string) string {

@@ -17,7 +17,6 @@ import (
 	"godwit/storage/backend"
 	"godwit/transfer"
 	"godwit/transfer/content"
-	"godwit/transfer/locator"
 	"godwit/transfer/parts"
 	"godwit/transfer/request"
 )
@@ -374,7 +373,7 @@ func (t *job) fetch(ctx actor.Context) {
 		},
 		Source: t.source, Store: t.store(),
 		Connections: state.MaxConnections(),
-		MayOpenOnce: locator.SchemeOf(state.SourceURL()).ReadsUnchecked(),
+		MayOpenOnce: state.SourceScheme().ReadsUnchecked(),
 		Hash:        state.HashesOnTheFly(),
 		Digests:     state.Digests(),
 		Report:      func(ev transfer.Event) { report(&eventReported{run: run, event: ev}) },

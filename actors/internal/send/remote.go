@@ -100,7 +100,7 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 // that refuses the request, as for a link that works once, says nothing against the bytes.
 func (s *Remote) recheck(ctx context.Context, end int64) error {
 	last, length := end == s.Request.Size, int64(1)
-	if locator.SchemeOf(s.Request.URL).ReadsUnchecked() {
+	if locator.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
 		length = 0
 	}
 	if length == 0 && last || length > 0 && (!last || end < minRechecked) {

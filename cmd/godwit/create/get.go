@@ -40,6 +40,8 @@ type getCommand struct {
 	literal bool
 	// recursive: the source is a folder.
 	recursive bool
+	// contentDisposition: servers name the files, whatever the URLs say.
+	contentDisposition bool
 	// checksum has the digest of --checksum, if any.
 	checksum content.Checksums
 	// warned has the warnings printed so far.
@@ -93,7 +95,9 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
 			if err := g.spec.network.load(a, &g.Target); err != nil {
 				return err
 			}
-			return g.RunWithTimeout(cmd.Context(), func(ctx context.Context) error { return g.run(ctx, args) })
+			return g.withCookies(func() error {
+				return g.RunWithTimeout(cmd.Context(), func(ctx context.Context) error { return g.run(ctx, args) })
+			})
 		},
 	}
 	fs := cmd.Flags()
@@ -102,6 +106,8 @@ checksums; --checksum is verified as well. A list (-i) is text with one URL per 
 	fs.StringVarP(&g.input, "input-file", "i", "", "download the URLs listed in this `file` or URL, one per line, each with an optional tab and DEST; - for standard input")
 	fs.StringVar(&g.base, "base", "", "resolve relative URLs in the input file against this `URL`")
 	fs.BoolVarP(&g.recursive, "recursive", "r", false, "download a folder and its subfolders into DEST")
+	fs.BoolVarP(&g.contentDisposition, "content-disposition", "J", false, "use the server's file name, from Content-Disposition or a redirect")
+	g.addCookieFlags(cmd)
 	g.addFileFlags(cmd)
 	g.spec.add(cmd)
 	g.Add(cmd)
@@ -156,6 +162,7 @@ func (g *getCommand) download(ctx context.Context, args []string) error {
 		for i, one := range all {
 			transfers[i] = one.transfer
 		}
+		g.Hint = nameHint(all)
 		switch {
 		case g.out == "-":
 			return g.ToStdout(ctx, s, all[0].transfer)

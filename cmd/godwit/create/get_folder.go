@@ -34,7 +34,7 @@ const adviceTimeout = 3 * time.Second
 // folderFlags are the flags of get that apply to a folder too.
 var folderFlags = []string{
 	"recursive", "directory-prefix", "if-exists", "if-newer", "continue", "checksum-file",
-	"header", "user", "load-cookies", "proxy", "no-proxy", "proxy-insecure", "first-byte-timeout", "cacert", "cert", "key", "insecure-tls", "host-key",
+	"header", "user", "load-cookies", "save-cookies", "proxy", "no-proxy", "proxy-insecure", "first-byte-timeout", "cacert", "cert", "key", "insecure-tls", "host-key",
 	"source-endpoint-url", "source-profile", "no-sign-request", "request-payer",
 	"retries", "limit-rate", "total-rate", "priority", "cost-policy", "label", "detach", "timeout",
 	"server", "quiet", "no-progress", "output", "data-dir", "log-level", "api-token-file", "namespace", "tls-key", "tls-cert", "tls-ca",

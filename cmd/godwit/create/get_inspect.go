@@ -3,7 +3,6 @@ package create
 import (
 	"context"
 	"os"
-	"path"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -38,12 +37,18 @@ func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all
 	}
 	var work errgroup.Group
 	work.SetLimit(maxInspections)
+	if g.InOrder {
+		work.SetLimit(1)
+	}
 	for _, o := range all {
 		if o.nameless {
 			work.Go(func() error { return g.rename(ctx, s, o) })
 		}
 	}
 	if err := work.Wait(); err != nil {
+		return nil, err
+	}
+	if err := g.separateNameless(all); err != nil {
 		return nil, err
 	}
 	if all, err = g.distinct(all); err != nil {
@@ -75,12 +80,7 @@ func (g *getCommand) rename(ctx context.Context, s *session.Session, o *download
 	if err != nil || found.GetFileName() == "" {
 		return ctx.Err()
 	}
-	folder, _ := path.Split(t.GetDestination().GetUrl())
-	t.Destination.Url = locator.BelowURL(folder, found.GetFileName())
-	if !g.CustomID {
-		t.Id = ""
-	}
-	return setID(t)
+	return g.setName(t, found.GetFileName())
 }
 
 // document reads a small file, or fetches it with the options of the template.

@@ -35,8 +35,9 @@ type downloadRequest struct {
 	// required are the checksums that the user has given; each is checked. Of those that are listed in
 	// lists and documents, the strongest is checked.
 	required, listed []content.Checksum
-	// named: the destination has a name of its own. nameless: it was made from a URL that has no name.
-	named, nameless bool
+	// named: the destination has a name of its own. nameless: the server has yet to name it.
+	// askedName: the server names it, or has.
+	named, nameless, askedName bool
 	// absolute: the destination does not depend on --directory-prefix.
 	absolute     bool
 	fromMetalink bool
@@ -203,6 +204,9 @@ func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error
 	for _, o := range all {
 		to := o.transfer.GetDestination().GetUrl()
 		key := remotes.Identity(to, o.transfer.GetDestination())
+		if o.nameless { // its destination is not final
+			key += "\n" + o.transfer.GetId()
+		}
 		switch first := writers[key]; {
 		case first == nil:
 			writers[key] = o
@@ -280,6 +284,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")
-	o.nameless = !o.named && !keepsName && locator.SchemeOf(source).HasHost() && locator.Nameless(source)
+	o.nameless = !o.named && !keepsName && g.asksServerForName(source)
+	o.askedName = o.nameless
 	return o, err
 }

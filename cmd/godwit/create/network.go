@@ -29,6 +29,7 @@ import (
 // networkFlags are the proxy, the credentials and the certificates for the server of a URL.
 type networkFlags struct {
 	proxy, noProxy            string
+	savedCookies              string
 	user, cookieFile          string
 	caFile, certFile, keyFile string
 	insecure, proxyInsecure   bool
@@ -78,10 +79,8 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	if f.proxyInsecure {
 		fmt.Fprintln(a.Stderr, "godwit: WARNING: --proxy-insecure does not verify the proxy: anyone on the network path can read its password")
 	}
-	if f.cookieFile != "" {
-		if f.cookies, err = login.ReadCookies("--load-cookies", f.cookieFile); err != nil {
-			return err
-		}
+	if err := f.loadCookies(a, t); err != nil {
+		return err
 	}
 	if n.CaCertificates, err = option.Authorities("--cacert", f.caFile); err != nil {
 		return err
@@ -99,6 +98,18 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 		f.network = n
 	}
 	return f.askPassword(a)
+}
+
+// loadCookies makes the cookies of the command, which both ends of a copy share.
+func (f *networkFlags) loadCookies(a *cli.App, t *session.Target) error {
+	if f.cookies = t.Cookies; f.cookies != nil {
+		return nil
+	}
+	f.cookies = &login.Cookies{Shared: f.savedCookies != ""}
+	if t.Cookies = f.cookies; f.cookieFile == "" || login.IsNewJar(f.cookieFile, f.savedCookies) {
+		return nil
+	}
+	return f.cookies.Load("--load-cookies", f.cookieFile, a.Warn)
 }
 
 // fromProxyVariables reads the usual environment variables, in lower and upper case.
@@ -147,11 +158,22 @@ func (f *networkFlags) apply(t *pb.Transfer) {
 	}
 	bare, userinfo := locator.CutLogin(remote.GetUrl())
 	remote.Url = bare
-	credentials := cmp.Or(f.user, userinfo)
-	if u, err := url.Parse(bare); credentials == "" && err == nil && !locator.SchemeOf(bare).Hub {
-		credentials = f.netrc.Login(u.Hostname(), true)
-	}
+	credentials := f.loginFor(bare, userinfo)
 	t.Headers = f.cookies.Add(login.Add(t.GetHeaders(), credentials), bare)
+}
+
+// loginFor returns NAME:PASSWORD for a URL, or "". The netrc file supplies what --user and the URL leave
+// out.
+func (f *networkFlags) loginFor(bare, userinfo string) string {
+	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
+	u, err := url.Parse(bare)
+	switch {
+	case err != nil, locator.SchemeOf(bare).Hub, strings.Contains(given, ":"):
+		return cmp.Or(f.user, userinfo)
+	case given == "":
+		return f.netrc.Login(u.Hostname(), true)
+	}
+	return given + ":" + f.netrc.Password(u.Hostname(), given)
 }
 
 // dropCredentials removes the credentials that were given for the server of the original URL from

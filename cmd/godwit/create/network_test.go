@@ -21,12 +21,15 @@ func TestLoginBecomesAHeader(t *testing.T) {
 		url, header   string
 		wantURL, want string
 	}{
-		"flag":     {networkFlags{user: "bob:a:b", netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
-		"URL":      {networkFlags{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
-		"name":     {networkFlags{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
-		"netrc":    {networkFlags{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "Basic bjpw"},
-		"header":   {networkFlags{user: "bob:b"}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
-		"stranger": {networkFlags{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
+		"flag":         {networkFlags{user: "bob:a:b", netrc: netrc}, "http://x:y@h/p", "", "http://h/p", "Basic Ym9iOmE6Yg=="},
+		"URL":          {networkFlags{netrc: netrc}, "http://bob:p%40s@s@h/p@q", "", "http://h/p@q", "Basic Ym9iOnBAc0Bz"},
+		"name":         {networkFlags{}, "https://bob@h?q=a@b", "", "https://h?q=a@b", "Basic Ym9iOg=="},
+		"netrc":        {networkFlags{netrc: netrc}, "http://h:81/p", "", "http://h:81/p", "Basic bjpw"},
+		"name in URL":  {networkFlags{netrc: "machine h login a password b " + netrc}, "http://n@h/p", "", "http://h/p", "Basic bjpw"},
+		"name in flag": {networkFlags{user: "n", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
+		"other name":   {networkFlags{user: "bob", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
+		"header":       {networkFlags{user: "bob:b"}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
+		"stranger":     {networkFlags{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
 	} {
 		for _, direction := range []pb.Transfer_Direction{pb.Transfer_DOWNLOAD, pb.Transfer_UPLOAD} {
 			remote, near := &pb.Endpoint{Url: tc.url}, &pb.Endpoint{Url: "file:///x"}

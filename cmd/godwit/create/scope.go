@@ -21,6 +21,8 @@ type use struct {
 	server, stdout bool
 	// absolute: the destination does not depend on --directory-prefix.
 	absolute bool
+	// named: the user has given the file name.
+	named bool
 }
 
 // condition is something that a flag needs to have an effect.
@@ -45,6 +47,8 @@ var flagScopes = map[string][]condition{
 	"s3-header":        nil,
 	"inplace":          nil,
 
+	"content-disposition": {overHTTP, {func(u use) bool { return !u.named }, "on a destination that has a file name", false}},
+
 	// Lists and checksums.
 	"input-file":    nil,
 	"recursive":     nil,
@@ -67,6 +71,7 @@ var flagScopes = map[string][]condition{
 		{func(u use) bool { return u.uses(overSSH) }, "without an sftp:// URL", false},
 	},
 	"load-cookies": {overHTTP},
+	"save-cookies": {overHTTP},
 	"user":         {notInStore},
 
 	// S3 without a remote.
@@ -243,7 +248,7 @@ func (p *putCommand) checkScopes(all []*pb.Transfer) error {
 func (g *getCommand) checkScopes(all []*downloadRequest) error {
 	uses := make([]use, len(all))
 	for i, o := range all {
-		uses[i] = use{Transfer: o.transfer, stdout: g.out == "-", absolute: o.absolute}
+		uses[i] = use{Transfer: o.transfer, stdout: g.out == "-", absolute: o.absolute, named: o.named}
 	}
 	return checkScopes(&g.Job, g.spec.set, uses)
 }

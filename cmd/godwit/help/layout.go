@@ -59,7 +59,7 @@ var (
 )
 
 var transferGroups = groups{
-	{"Files", "out directory-prefix input-file base recursive after sort-first mirror if-exists if-newer continue continue-from remote-time inplace *name*"},
+	{"Files", "out directory-prefix content-disposition input-file base recursive after sort-first mirror if-exists if-newer continue continue-from remote-time inplace *name*"},
 	{"Verification", "checksum checksum-file digest digest-headers *checksum* ignore-*"},
 	{"Upload", "protocol form form-related presigned part-size idempotency-key repeat-unsafe expect allow-upload-host"},
 	endsGroup, loginGroup, networkGroup,

@@ -1,77 +1,148 @@
 package login
 
 import (
-	"net/http"
-	"net/http/cookiejar"
+	"errors"
+	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/terminal"
+	"godwit/internal/network/cookies"
 	"godwit/internal/textfile"
+	"godwit/node"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 )
 
-// Cookies are those of a cookie file, nil for none.
-type Cookies struct{ jar *cookiejar.Jar }
+// Cookies are the cookies of a command. A nil *Cookies has none.
+type Cookies struct {
+	// Shared means that each download gets the cookies that the downloads before it have received.
+	Shared bool
+	// loaded has the cookies of the file. Current also has those from responses.
+	loaded, current cookies.Jar
+	// warn is nil without a file. Reported has the warnings about expired cookies so far.
+	warn     func(string)
+	reported map[string]bool
+}
 
-// ReadCookies reads a file in the format of Netscape, which browsers, curl and wget write: one
-// cookie a line, with domain, whether subdomains get it, path, whether it needs TLS, expiry, name
-// and value.
-func ReadCookies(flag, file string) (*Cookies, error) {
+// ForNode returns the settings for the node that makes the requests of the command.
+func (c *Cookies) ForNode() node.Cookies {
+	switch {
+	case c == nil:
+		return node.Cookies{}
+	case c.Shared:
+		return node.Cookies{File: []byte(c.current.File()), Shared: true, Store: c.current.Store}
+	}
+	return node.Cookies{File: []byte(c.loaded.File()), Store: c.current.Store}
+}
+
+// Empty reports whether there is no cookie to save.
+func (c *Cookies) Empty() bool { return c.current.File() == new(cookies.Jar).File() }
+
+// Load reads a cookie file as browsers, curl and wget write it. Warn is called for lines that are
+// skipped, and later for cookies that a URL does not get because they have expired.
+func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	content, err := os.ReadFile(file)
 	if err == nil {
 		content, err = textfile.Decode(content)
 	}
 	if err != nil {
-		return nil, failure.Unreadable(flag, err)
+		return failure.Unreadable(flag, err)
 	}
-	jar, err := cookiejar.New(nil)
-	if err != nil {
-		return nil, err
+	c.warn, c.reported = func(text string) { warn(flag + ": " + text) }, map[string]bool{}
+	c.current.Load(string(content))
+	switch count, invalid := c.loaded.Load(string(content)); {
+	case len(invalid) > 0 && count == 0:
+		return failure.Usagef("%s: line %d is not a cookie, nor is any other; a line has seven fields separated by tabs, as curl -c and wget --save-cookies write them", flag, invalid[0])
+	case len(invalid) == 1:
+		c.warn(fmt.Sprintf("line %d is not a valid cookie and is skipped", invalid[0]))
+	case len(invalid) > 1:
+		c.warn(fmt.Sprintf("line %d and %d more are not valid cookies and are skipped", invalid[0], len(invalid)-1))
 	}
-	n := 0
-	for line := range strings.Lines(string(content)) {
-		n++
-		line = strings.TrimPrefix(strings.TrimRight(line, "\r\n"), "#HttpOnly_")
-		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#") {
-			continue
-		}
-		cells := strings.Split(line, "\t")
-		if len(cells) != 7 {
-			return nil, failure.Usagef("%s: line %d is not a cookie: a line has seven fields, separated by tabs, as curl -c and wget --save-cookies write them", flag, n)
-		}
-		host := strings.TrimPrefix(cells[0], ".")
-		c := &http.Cookie{Path: cells[2], Secure: cells[3] == "TRUE", Name: cells[5], Value: cells[6]}
-		if cells[1] == "TRUE" {
-			c.Domain = host
-		}
-		if seconds, _ := strconv.ParseFloat(cells[4], 64); seconds > 0 {
-			c.Expires = time.Unix(int64(seconds), 0)
-		}
-		jar.SetCookies(&url.URL{Scheme: "https", Host: host}, []*http.Cookie{c})
-	}
-	return &Cookies{jar}, nil
+	return nil
 }
 
-// Add adds the cookies for a URL to headers that have none.
+// Add adds the cookies for a URL to the Cookie header. The header is stored with a transfer, so that it
+// also works on a service and when another command resumes it.
 func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	u, err := url.Parse(to)
-	if c == nil || err != nil || !locator.SchemeOf(to).OverHTTP() ||
-		slices.ContainsFunc(headers, func(h *pb.Header) bool { return strings.EqualFold(h.GetName(), "Cookie") }) {
+	if c == nil || c.warn == nil || err != nil || !locator.SchemeOf(to).OverHTTP() {
 		return headers
 	}
-	u.Scheme = locator.SchemeOf(to).Over
-	var all []string
-	for _, cookie := range c.jar.Cookies(u) {
-		all = append(all, cookie.Name+"="+cookie.Value)
+	valid, expired := c.loaded.Names(u)
+	expired = slices.DeleteFunc(expired, func(name string) bool { return slices.Contains(valid, name) })
+	if text := terminal.Printable("expired cookies are not sent to " + u.Hostname() + ": " + strings.Join(expired, ", ")); len(expired) > 0 && !c.reported[text] {
+		c.reported[text] = true
+		c.warn(text)
 	}
-	if len(all) == 0 {
+	if len(valid) == 0 {
 		return headers
 	}
-	return append(headers, &pb.Header{Name: "Cookie", Value: strings.Join(all, "; ")})
+	return withCookies(headers, &c.loaded, u)
+}
+
+// AddReceived is like [Cookies.Add] with the cookies that responses have set. It reports whether the
+// URL has more cookies than before.
+func (c *Cookies) AddReceived(headers []*pb.Header, to string) (_ []*pb.Header, added bool) {
+	u, err := url.Parse(to)
+	if c == nil || err != nil || !locator.SchemeOf(to).TakesHTTPOptions() {
+		return headers, false
+	}
+	before, _ := c.loaded.Names(u)
+	if now, _ := c.current.Names(u); !slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
+		return headers, false
+	}
+	return withCookies(headers, &c.current, u), true
+}
+
+func withCookies(headers []*pb.Header, jar *cookies.Jar, u *url.URL) []*pb.Header {
+	var given []string
+	var others []*pb.Header
+	for _, h := range headers {
+		if strings.EqualFold(h.GetName(), "Cookie") {
+			given = append(given, h.GetValue())
+		} else {
+			others = append(others, h)
+		}
+	}
+	return append(others, &pb.Header{Name: "Cookie", Value: strings.ToValidUTF8(jar.Header(u, strings.Join(given, ";")), "")})
+}
+
+// Save writes the cookies to a file that only the user can read. An existing file is replaced in one
+// step.
+func (c *Cookies) Save(flag, file string) error {
+	if err := replaceFile(file, c.current.File()); err != nil {
+		return failure.Usagef("%s: cannot write %s: %s", flag, terminal.Printable(file), failure.Reason(err))
+	}
+	return nil
+}
+
+func replaceFile(path, content string) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // a link, a device or a pipe
+		return os.WriteFile(path, []byte(content), 0o600)
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), ".godwit-cookies-*")
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name()) // the first error is reported
+	}
+	return err
+}
+
+// IsNewJar reports whether the file to load is the file to save and does not exist yet, as in the first
+// run of a script.
+func IsNewJar(load, save string) bool {
+	_, err := os.Stat(load)
+	return load == save && errors.Is(err, fs.ErrNotExist)
 }

@@ -16,13 +16,15 @@ func TestCookies(t *testing.T) {
 		"example.com\tFALSE\t/\tFALSE\t0\tsession\ta=b",
 		"#HttpOnly_.example.com\tTRUE\t/files\tTRUE\t4102444800\tkey\t\"x y\"",
 		"example.com\tFALSE\t/\tFALSE\t1\told\t1",
+		"odd line",
 		"127.0.0.1\tFALSE\t/\tFALSE\t0\tlocal\t1",
 	}
 	if err := os.WriteFile(file, []byte(strings.Join(lines, "\r\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := ReadCookies("--load-cookies", file)
-	if err != nil {
+	var warnings []string
+	c, warn := &Cookies{}, func(text string) { warnings = append(warnings, text) }
+	if err := c.Load("--load-cookies", file, warn); err != nil {
 		t.Fatal(err)
 	}
 	for to, want := range map[string]string{
@@ -41,13 +43,16 @@ func TestCookies(t *testing.T) {
 			t.Errorf("%s gets %q, not %q", to, got, want)
 		}
 	}
-	if own := []*pb.Header{{Name: "cookie", Value: "mine"}}; len(c.Add(own, "https://example.com/")) != 1 {
-		t.Error("a Cookie header that was given is not the only one")
+	if own := []*pb.Header{{Name: "cookie", Value: "mine"}}; c.Add(own, "https://example.com/")[0].GetValue() != "mine; session=a=b" {
+		t.Error("the cookies of the file are not added to those of the header")
+	}
+	if len(warnings) != 2 || !strings.Contains(warnings[0], "line 6") || !strings.HasSuffix(warnings[1], "example.com: old") {
+		t.Errorf("warnings: %q", warnings)
 	}
 	if err := os.WriteFile(file, []byte("session=abc"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadCookies("--load-cookies", file); err == nil || !strings.Contains(err.Error(), "line 1") {
+	if err := c.Load("--load-cookies", file, warn); err == nil || !strings.Contains(err.Error(), "line 1") {
 		t.Errorf("no cookie file: %v", err)
 	}
 }

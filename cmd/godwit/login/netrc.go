@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
-	"sync"
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
@@ -43,50 +42,36 @@ func ReadNetrc(a *cli.App) Netrc {
 	return Netrc(content)
 }
 
-// netrcWord is a word of such a file; one in double quotes may have white space.
-var netrcWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\S+`) })
-
-// Login is NAME:PASSWORD for a host, "" for none: of the first machine of that
-// name or, if that is wanted, the default one.
+// Login returns NAME:PASSWORD for a host, or "". It takes the first machine of that name, or else the
+// default entry if byDefault is set.
 func (n Netrc) Login(host string, byDefault bool) string {
-	name, password, matches, macro := "", "", false, false
-	for line := range strings.Lines(string(n)) {
-		if macro = macro && strings.TrimSpace(line) != ""; macro {
-			continue
-		}
-		words := netrcWord().FindAllString(line, -1)
-		for len(words) > 0 && !strings.HasPrefix(words[0], "#") {
-			key, value := words[0], ""
-			if words = words[1:]; key != "default" && len(words) > 0 {
-				value, words = unquoteNetrc(words[0]), words[1:]
-			}
-			switch {
-			case (key == "machine" || key == "default") && matches:
-				return name + ":" + password
-			case key == "machine":
-				matches = strings.EqualFold(value, host)
-			case key == "default":
-				matches = byDefault
-			case key == "macdef":
-				macro = true
-			case key == "login" && matches:
-				name = value
-			case key == "password" && matches:
-				password = value
-			}
-		}
-	}
-	if !matches {
+	e, ok := n.find(host, byDefault, func(e netrcEntry) bool { return e.user != "" || e.password != "" })
+	if !ok {
 		return ""
 	}
-	return name + ":" + password
+	return e.user + ":" + e.password
 }
 
-func unquoteNetrc(word string) string {
-	if !strings.HasPrefix(word, `"`) || len(word) < 2 {
-		return word
+// Password returns the password of a user at a host, or "". An entry without a login applies to any
+// user who has no entry.
+func (n Netrc) Password(host, user string) string {
+	e, ok := n.find(host, true, func(e netrcEntry) bool { return e.user == user && e.password != "" })
+	if !ok || e.isDefault {
+		if anyone, ok := n.find(host, false, func(e netrcEntry) bool { return e.user == "" && e.password != "" }); ok {
+			return anyone.password
+		}
 	}
-	return netrcEscape().ReplaceAllString(word[1:len(word)-1], "$1")
+	return e.password
 }
 
-var netrcEscape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\(.)`) })
+func (n Netrc) find(host string, byDefault bool, fits func(netrcEntry) bool) (netrcEntry, bool) {
+	all := n.entries()
+	i := slices.IndexFunc(all, func(e netrcEntry) bool { return !e.isDefault && strings.EqualFold(e.machine, host) && fits(e) })
+	if i < 0 && byDefault {
+		i = slices.IndexFunc(all, func(e netrcEntry) bool { return e.isDefault && fits(e) })
+	}
+	if i < 0 {
+		return netrcEntry{}, false
+	}
+	return all[i], true
+}

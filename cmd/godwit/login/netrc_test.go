@@ -1,6 +1,7 @@
 package login
 
 import (
+	"strings"
 	"testing"
 )
 
@@ -28,4 +29,39 @@ default login anonymous password me@example
 	if got := Netrc(file).Login("other", false); got != "" {
 		t.Errorf("a host without an entry: %q", got)
 	}
+}
+
+const accounts = `default login guest password welcome
+MACHINE
+  h
+  # a comment between the words
+  password
+  # and before a value
+  "tab\t\\" account default LOGIN ann
+machine h login bob
+machine h login bob password #1
+machine shared password any
+`
+
+func TestNetrcPassword(t *testing.T) {
+	for _, tc := range [][3]string{
+		{"h", "ann", "tab\t\\"}, {"h", "bob", "#1"}, {"h", "eve", ""}, {"h", "guest", "welcome"},
+		{"shared", "eve", "any"}, {"shared", "guest", "any"}, {"other", "ann", ""},
+	} {
+		if got := Netrc(accounts).Password(tc[0], tc[1]); got != tc[2] {
+			t.Errorf("%s at %s: %q, want %q", tc[1], tc[0], got, tc[2])
+		}
+	}
+	if got := Netrc(accounts).Login("h", true); got != "ann:tab\t\\" {
+		t.Errorf("the default takes precedence: %q", got)
+	}
+}
+
+func FuzzNetrc(f *testing.F) {
+	f.Add(accounts + "macdef x\ny\n\nlogin \"")
+	f.Fuzz(func(t *testing.T, file string) {
+		if got := Netrc(file).Login("an unnamed host", false); got != "" && !strings.Contains(strings.ToLower(file), "unnamed") {
+			t.Errorf("another host gets %q", got)
+		}
+	})
 }

@@ -88,7 +88,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 		return nil, err
 	}
 	log := cli.NewLogger(a.Stderr, t.logLevel)
-	m := &embeddedNode{join: func(ctx context.Context) (attachment, error) { return joinDataDir(ctx, a, dir, log) }}
+	m := &embeddedNode{join: func(ctx context.Context) (attachment, error) { return joinDataDir(ctx, a, dir, t.Cookies, log) }}
 	if _, err := m.current(ctx); err != nil {
 		return nil, err
 	}
@@ -136,10 +136,10 @@ type onlyWriter struct{ io.Writer }
 
 // joinDataDir attaches to the node of a data folder, which it starts in this process if no other
 // one runs it.
-func joinDataDir(ctx context.Context, a *cli.App, dataDir string, log *slog.Logger) (attachment, error) {
+func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login.Cookies, log *slog.Logger) (attachment, error) {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	return node.Attach(ctx, node.EmbedConfig{
-		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a), Netrc: login.NetrcPath(a),
+		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a), Netrc: login.NetrcPath(a), Cookies: cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
 			// The default login is only for hosts that the user names.
 			return strings.Cut(netrc().Login(host, false), ":")

@@ -10,6 +10,7 @@ import (
 
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	"godwit/node/config"
 	"godwit/transfer/namespace"
@@ -26,6 +27,8 @@ type Target struct {
 	CertFile string
 	keyFile  string
 	logLevel string
+	// Cookies are passed to an embedded node; nil for none.
+	Cookies *login.Cookies
 	// opened is the session that Session has opened, or nil.
 	opened *Session
 }

@@ -60,7 +60,12 @@ func (j *Job) Many(ctx context.Context, s *session.Session, all []*pb.Transfer) 
 		s: s, d: d, q: acquirer{s: s, note: d.Note, start: !j.noStart, derivedID: true, onlyNewer: j.OnlyNewer, continueFile: j.ContinueFile},
 		wait: !j.detach && !j.noStart, maxListed: len(outcomes),
 	}
-	b.run(ctx, outcomes)
+	if j.InOrder {
+		b.runInOrder(ctx, outcomes)
+	} else {
+		b.run(ctx, outcomes)
+	}
+	b.revise(ctx, outcomes, j.Revise)
 	d.Close()
 	return j.report(ctx, s, outcomes, time.Since(started))
 }
@@ -74,6 +79,23 @@ type batch struct {
 	// maxListed bounds how many earlier transfers are listed; listed says that it was tried.
 	maxListed int
 	listed    bool
+}
+
+func (b *batch) runInOrder(ctx context.Context, all []*outcome) {
+	for i := 0; i < len(all) && ctx.Err() == nil; i++ {
+		b.run(ctx, all[i:i+1])
+	}
+}
+
+// revise runs the failed transfers again whose requests change, one at a time.
+func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
+	b.listed, b.q.last = true, nil // the list is out of date
+	for i, o := range all {
+		if change != nil && ctx.Err() == nil && o.err == nil && o.last.GetError() != nil && change(o.want, o.last.GetError()) {
+			*o = outcome{want: o.want}
+			b.run(ctx, all[i:i+1])
+		}
+	}
 }
 
 // run submits the transfers in chunks, and follows each chunk as soon as it is submitted.

@@ -34,6 +34,13 @@ type Job struct {
 	OnlyNewer bool
 	// ContinueFile: an existing file at the destination, left by another program, is continued.
 	ContinueFile bool
+	// InOrder: each of many transfers starts when the one before it has ended.
+	InOrder bool
+	// Revise, if not nil, is called for each of many transfers that has failed, when all have ended. If
+	// it has changed the request and returns true, the transfer runs once more.
+	Revise func(want *pb.Transfer, failed *pb.Error) bool
+	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
+	Hint func(*pb.Transfer) string
 
 	detach  bool
 	noStart bool
@@ -128,8 +135,19 @@ func (j *Job) alreadyDone(found acquired) error {
 	})
 }
 
+func (j *Job) printHint(t *pb.Transfer) {
+	if j.Hint == nil || t.GetStatus() != pb.Transfer_COMPLETED {
+		return
+	}
+	if hint := j.Hint(t); hint != "" {
+		j.Hint = nil
+		j.note("godwit: hint: " + hint)
+	}
+}
+
 // printWarnings prints the warnings of a completed transfer, even with --quiet.
 func (j *Job) printWarnings(name string, t *pb.Transfer) {
+	j.printHint(t)
 	if t.GetStatus() == pb.Transfer_COMPLETED && len(t.GetWarnings()) > 0 {
 		j.App.Warn(name + ": " + progress.WarningText(t.GetWarnings()))
 	}

@@ -39,6 +39,9 @@ func Shown(u *url.URL, status int, h http.Header) remote.Response {
 	slices.Sort(names)
 	for _, name := range names {
 		for _, v := range h[name] {
+			if name == "Content-Disposition" { // the file name is taken from here
+				v = remote.DecodeValue(v)
+			}
 			r.Headers = append(r.Headers, remote.Header{Name: name, Value: printable(v)})
 		}
 	}

@@ -1,7 +1,7 @@
 package digest
 
 import (
-	"crypto/md5" //nolint:gosec // the server chooses the algorithm
+	"crypto/md5"
 	"crypto/sha256"
 	"crypto/sha512"
 	"encoding/hex"

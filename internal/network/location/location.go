@@ -4,13 +4,19 @@ import (
 	"net/url"
 	"strings"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
 
 // Parse returns the canonical form of an absolute URL.
-func Parse(raw string) (*url.URL, *errcode.Error) {
-	canonical, e := locator.NormalizeURL(raw, "url")
+func Parse(raw string) (*url.URL, *errcode.Error) { return parse(raw, locator.NormalizeURL) }
+
+// ParseRemote is [Parse] for the URL of a file on any server.
+func ParseRemote(raw string) (*url.URL, *errcode.Error) { return parse(raw, locator.NormalizeRemote) }
+
+func parse(raw string, normalize func(raw, field string) (string, *errcode.Error)) (*url.URL, *errcode.Error) {
+	canonical, e := normalize(raw, "url")
 	if e != nil {
 		return nil, e
 	}
@@ -27,6 +33,31 @@ const maxTarget = 8 << 10
 // Resolve makes an absolute, canonical URL of a Location. Unlike users, servers
 // may write what a URL cannot hold: many do.
 func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
+	return resolve(base, location, locator.Scheme.TakesHTTPOptions)
+}
+
+// Follow is [Resolve] for the redirect of a download, which may lead to an FTP server and may name a
+// login. The login is NAME:PASSWORD or "", and is not part of the URL.
+func Follow(base *url.URL, location string) (u *url.URL, login string, e *errcode.Error) {
+	if strings.HasPrefix(location, "//") {
+		location = base.Scheme + ":" + location
+	}
+	if scheme, rest, found := strings.Cut(location, ":///"); found && locator.SchemeNamed(scheme).HasHost() {
+		location = scheme + "://" + rest // as curl and browsers read it
+	}
+	if !strings.Contains(location[:pathStart(location)], `\`) {
+		if location, login = locator.CutLogin(location); login == ":" {
+			login = ""
+		}
+	}
+	if strings.ContainsFunc(login, chars.Unprintable) {
+		return nil, "", errcode.Errorf(errcode.RedirectBad, "the login in the redirect's target contains a control character")
+	}
+	u, e = resolve(base, location, locator.Scheme.IsRedirectTarget)
+	return u, login, e
+}
+
+func resolve(base *url.URL, location string, allowed func(locator.Scheme) bool) (*url.URL, *errcode.Error) {
 	if len(location) > maxTarget {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is too long")
 	}
@@ -36,15 +67,15 @@ func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
 	}
 	raw := escapeTarget(location)
 	ref, err := parseURL(raw)
-	if err != nil || ref.User != nil || ref.Opaque != "" && locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
+	if err != nil || ref.User != nil || ref.Opaque != "" && allowed(locator.SchemeNamed(ref.Scheme)) {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not a URL")
 	}
 	if ref.Scheme == "" {
 		raw = base.ResolveReference(ref).String()
-	} else if !locator.SchemeNamed(ref.Scheme).TakesHTTPOptions() {
-		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that is not http or https")
+	} else if !allowed(locator.SchemeNamed(ref.Scheme)) {
+		return nil, errcode.Errorf(errcode.RedirectScheme, "the server redirects to a URL that does not start with %s", locator.Prefixes(allowed))
 	}
-	u, e := Parse(raw)
+	u, e := ParseRemote(raw)
 	if e != nil {
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not acceptable: %s", e.Message)
 	}

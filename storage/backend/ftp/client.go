@@ -21,6 +21,8 @@ import (
 	"godwit/internal/network"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 )
 
 // openTimeout is how long connecting to a server and opening a file may take.
@@ -29,6 +31,10 @@ const openTimeout = time.Minute
 // Client opens files on FTP servers. It is safe for concurrent use and keeps
 // connections.
 type Client struct {
+	// Gateway, if not nil, opens an ftp:// URL through an HTTP proxy that has refused a tunnel with the
+	// error noTunnel.
+	Gateway func(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error)
+
 	// transports are by scheme.
 	transports map[string]*network.Transport
 
@@ -57,7 +63,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 		return backend.Info{}, err
 	}
 	_ = r.Body.Close() // the body is empty
-	if b.undescribed != nil {
+	if b != nil && b.undescribed != nil {
 		return backend.Info{}, errMissing(b.undescribed)
 	}
 	return r.Info(), nil
@@ -70,7 +76,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return r, err
 }
 
-// openBody is Open, and also returns the stream behind the body.
+// openBody is Open, and also returns the stream behind the body, unless a gateway delivers it.
 func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *backend.Response, error) {
 	u, err := c.parse(req.URL)
 	if err != nil {
@@ -81,6 +87,14 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	b, r, err := c.find(soon, req, u, true)
 	if errors.As(err, new(restartError)) {
 		b, r, err = c.find(soon, req, u, false)
+	}
+	if errors.Is(err, network.ErrNoTunnel) && c.Gateway != nil && !locator.SchemeNamed(u.Scheme).TLS {
+		name, password, ok := c.transports[u.Scheme].Login(cmp.Or(req.Home, req.URL), req.Headers, u)
+		if req.Headers = nil; ok && name != "" {
+			req.Headers = []remote.Header{remote.LoginHeader(name + ":" + password)}
+		}
+		r, err = c.Gateway(ctx, req, network.Describe(soon, err, u.Host))
+		return nil, r, err
 	}
 	if err != nil {
 		return nil, nil, network.Describe(soon, refused(err), u.Host)

@@ -7,27 +7,31 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/cookiejar"
 	"strconv"
+	"strings"
 	"time"
-
-	"golang.org/x/net/publicsuffix"
 
 	"godwit/internal/network"
 	"godwit/internal/network/answers"
+	"godwit/internal/network/cookies"
 	"godwit/internal/network/location"
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload/protocol"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // Client is the backend of HTTP servers. It is safe for concurrent use.
 type Client struct {
 	// StreamWriter speaks the upload protocols.
 	backend.StreamWriter
-	routes *network.Routes
-	config network.Config
+	// FTP opens the files that redirects to ftp:// and ftps:// lead to. If it is nil, they are refused.
+	FTP backend.Backend
+	// Cookies has the cookies that each chain of redirects begins with; nil for none.
+	Cookies *cookies.Jar
+	routes  *network.Routes
+	config  network.Config
 	// rangeLength is boundedRange, except in tests.
 	rangeLength int64
 }
@@ -58,7 +62,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	if e != nil {
 		return nil, e
 	}
-	first.observe = observe
+	first.observe, first.cookies = observe, c.Cookies.ForChain()
 	r, e := c.follow(ctx, &req, first)
 	if e != nil && refusesOpenRange(&req, e) {
 		if r := c.openBounded(ctx, req, first); r != nil {
@@ -90,7 +94,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	if req.Method == "" {
 		req.Method = http.MethodGet
 	}
-	if req.Offset < 0 || req.Length == 0 || req.Length < content.UnknownSize {
+	if req.Offset < 0 || req.Length == 0 && !req.Validator.FromFileServer() || req.Length < content.UnknownSize {
 		return hop{}, &errcode.Error{
 			Code: errcode.Internal, Op: "open", Subject: u.Host,
 			Message: "an impossible range was asked for",
@@ -100,14 +104,10 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	if req.Whole {
 		req.Offset = 0
 	}
-	jar, err := cookiejar.New(&cookiejar.Options{PublicSuffixList: publicsuffix.List})
-	if err != nil {
-		return hop{}, errcode.Errorf(errcode.Internal, "no place for cookies")
-	}
 	home, e := location.Parse(cmp.Or(req.Home, req.URL))
 	h := hop{
 		url: u, method: req.Method, body: req.OpenBody, size: req.BodySize,
-		trusted: e == nil && location.SameOrigin(home, u), unprotected: req.Unprotected, cookies: jar,
+		trusted: e == nil && location.SameOrigin(home, u), unprotected: req.Unprotected,
 	}
 	if len(req.Body) > 0 {
 		body := req.Body
@@ -130,14 +130,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			h.observe(status, x.Response.Header)
 		}
 		if !answers.IsRedirect(status) && !leadsOn(status, x.Response.Header) {
-			resource := resourceOf(requested, h.url)
-			r, e := c.accept(req, &h, x, resource)
-			if e != nil && e.Code == errcode.OtherCopy {
-				if r := c.openEarlierMirror(ctx, req, h); r != nil {
-					return r, nil
-				}
-			}
-			return r, e
+			r, e := c.accept(req, &h, x, resourceOf(requested, h.url))
+			return c.orEarlierMirror(ctx, req, h, r, e)
 		}
 		x.Discard()
 		if redirects >= c.config.MaxRedirects {
@@ -150,7 +144,10 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 			e.Status = status
 			return nil, network.OpenError(e, h.url)
 		}
-		h = next
+		if h = next; !locator.SchemeNamed(h.url.Scheme).OverHTTP() {
+			r, e := c.openFTP(ctx, *req, h, resourceOf(requested, h.url))
+			return c.orEarlierMirror(ctx, req, h, r, e)
+		}
 	}
 }
 
@@ -162,7 +159,7 @@ func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*netwo
 		if err != nil {
 			return nil, err
 		}
-		h.cookies.SetCookies(h.url, x.Response.Cookies())
+		h.cookies.Store(h.url, x.Response.Header["Set-Cookie"])
 		if !auth.Repeat {
 			return x, nil
 		}
@@ -217,20 +214,21 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 		r.Header.Set("Accept-Encoding", "identity")
 	}
 	network.SetUserHeaders(r.Header, req.Headers, h.trusted)
-	if c.config.Login != nil && !h.trusted {
-		if name, password, ok := c.config.Login(h.url.Hostname()); ok {
-			r.SetBasicAuth(name, password)
-		}
+	if name, password, ok := c.loginFor(h); ok {
+		r.SetBasicAuth(name, password)
 	}
-	for _, cookie := range h.cookies.Cookies(h.url) {
-		r.AddCookie(cookie)
+	given := strings.Join(r.Header["Cookie"], "; ")
+	if all := h.cookies.Header(h.url, given); all == "" {
+		r.Header.Del("Cookie")
+	} else if all != given {
+		r.Header.Set("Cookie", all)
 	}
 	if req.Whole {
 		return
 	}
 	value := "bytes=" + strconv.FormatInt(req.Offset, 10) + "-"
-	if req.Length > 0 {
-		value += strconv.FormatInt(req.Offset+req.Length-1, 10)
+	if req.Length >= 0 { // a length of 0 is meant for an FTP server behind a redirect
+		value += strconv.FormatInt(req.Offset+max(req.Length, 1)-1, 10)
 	}
 	r.Header.Set("Range", value)
 	if h.ifRange {

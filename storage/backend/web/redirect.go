@@ -4,7 +4,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
+	"godwit/internal/network/cookies"
 	"godwit/internal/network/location"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
@@ -26,8 +28,10 @@ type hop struct {
 	unprotected bool
 	// ifRange makes the server compare the validator.
 	ifRange bool
-	// cookies are those that the chain has set so far.
-	cookies http.CookieJar
+	// login is the NAME:PASSWORD that a redirect has named for this origin, or "".
+	login string
+	// cookies has the cookies of the chain.
+	cookies *cookies.Jar
 	// linked is the checksum that a redirect has announced for its target.
 	linked content.Checksum
 	// observe, if not nil, is called for the responses to trusted hops.
@@ -45,7 +49,7 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	if len(locations) == 0 || locations[0] == "" {
 		return hop{}, errcode.Errorf(errcode.RedirectBad, "the redirect has no Location header")
 	}
-	target, e := location.Resolve(h.url, locations[0])
+	target, login, e := location.Follow(h.url, locations[0])
 	if e != nil {
 		return hop{}, e
 	}
@@ -55,6 +59,9 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	}
 	n := h
 	n.url, n.trusted = target, h.trusted && location.SameOrigin(h.url, target)
+	if login != "" || !location.SameOrigin(h.url, target) {
+		n.login = login
+	}
 	if status == http.StatusSeeOther && n.method != http.MethodHead ||
 		n.method == http.MethodPost && (status == http.StatusMovedPermanently || status == http.StatusFound) {
 		n.method, n.body, n.size = http.MethodGet, nil, 0
@@ -63,4 +70,17 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 		return hop{}, errcode.Errorf(errcode.RedirectBody, "the request's body would go to another origin")
 	}
 	return n, nil
+}
+
+// loginFor returns the login that takes the place of the user's Authorization header: that of a
+// redirect, or the one that the user has stored for another host.
+func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
+	name, password, ok = strings.Cut(h.login, ":")
+	if c.config.Login == nil || password != "" || !ok && h.trusted {
+		return name, password, ok
+	}
+	if stored, secret, found := c.config.Login(h.url.Hostname()); found && (!ok || stored == name) {
+		return stored, secret, true
+	}
+	return name, password, ok
 }

@@ -38,8 +38,14 @@ func TestRedirectTargets(t *testing.T) {
 		"/caf\xe9 100%.bin?q=100%":             "https://h.example/caf%E9%20100%25.bin?q=100%",
 		`/dir\b`:                               "https://h.example/dir%5Cb",
 		`\\evil.example`:                       "redirect.invalid",
-		"https://user:pass@h.example/b":        "redirect.invalid",
-		"//user@h.example/b":                   "redirect.invalid",
+		"https://user:pass@h.example/b":        "https://h.example/b",
+		"//user@h.example/b":                   "https://h.example/b",
+		"https://a%0d%0aDELE:b@h.example/":     "redirect.invalid",
+		"https:///other.example/b":             "https://other.example/b",
+		"ftps://h.example/a b;type=i":          "ftps://h.example/a%20b",
+		"ftps://h.example/a%0d%0aDELE":         "redirect.invalid",
+		"sftp://h.example/b":                   "redirect.scheme",
+		"s3://bucket/b":                        "redirect.scheme",
 		`https://h.example\@evil.example/`:     "redirect.invalid",
 		`/\evil.example`:                       "redirect.invalid",
 		"https:/b":                             "redirect.invalid",
@@ -48,7 +54,7 @@ func TestRedirectTargets(t *testing.T) {
 		"https://h.example:99999/":             "redirect.invalid",
 		"https://":                             "redirect.invalid",
 		"file:///etc/passwd":                   "redirect.scheme",
-		"ftp://h.example/b":                    "redirect.scheme",
+		"ftp://h.example/b":                    "redirect.downgrade",
 		"javascript:alert(1)":                  "redirect.scheme",
 		"data:,x":                              "redirect.scheme",
 		"http://h.example/b":                   "redirect.downgrade",
@@ -351,7 +357,7 @@ func TestErrorsHoldNoSecrets(t *testing.T) {
 	o.Redirect("/loop", 302, "/loop?"+canary)
 	o.Redirect("/scheme", 302, "ftp://"+canary)
 	o.Redirect("/invalid", 302, "http://"+canary+":x/"+canary)
-	o.Redirect("/userinfo", 302, "http://"+canary+":"+canary+"@h/")
+	o.Redirect("/userinfo", 302, "http://"+canary+":"+canary+"@127.0.0.1:1/")
 	o.Redirect("/refused", 302, "http://127.0.0.1:1/"+canary+"?"+canary)
 	o.Raw("/raw", "HTTP/1.1 200 OK\r\n"+canary+"\r\n\r\n")
 	o.Raw("/rawstatus", canary+"\r\n\r\n")
@@ -397,10 +403,10 @@ func FuzzRedirect(f *testing.F) {
 		if e != nil {
 			return
 		}
-		if n.url.Scheme != "https" || n.url.Host == "" || n.url.User != nil || len(n.url.String()) > 8<<10 {
+		if n.url.Scheme != "https" && n.url.Scheme != "ftps" || n.url.Host == "" || n.url.User != nil || len(n.url.String()) > 8<<10 {
 			t.Fatalf("%q: %v", location, n.url)
 		}
-		if n.trusted != (n.url.Host == "h.example") {
+		if n.trusted != (n.url.Host == "h.example" && n.url.Scheme == "https") {
 			t.Fatalf("%q: trusted %v for %v", location, n.trusted, n.url)
 		}
 		again, err := url.Parse(n.url.String())

@@ -8,6 +8,8 @@ import (
 
 	"godwit/storage/backend"
 	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 )
 
 // resourceOf identifies the resource at the end of the redirects from a requested URL: it is the
@@ -18,6 +20,17 @@ func resourceOf(requested, final *url.URL) string {
 		return content.NotRedirected
 	}
 	return resource
+}
+
+// orEarlierMirror returns the result of a chain, or the range from the earlier mirror if the chain has
+// led to another.
+func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last hop, r *backend.Response, e *errcode.Error) (*backend.Response, *errcode.Error) {
+	if e != nil && e.Code == errcode.OtherCopy {
+		if earlier := c.openEarlierMirror(ctx, req, last); earlier != nil {
+			return earlier, nil
+		}
+	}
+	return r, e
 }
 
 // openEarlierMirror requests a range from the resource that a download began with, after the
@@ -33,6 +46,10 @@ func (c *Client) openEarlierMirror(ctx context.Context, req *backend.Request, la
 	h, e := last.next(http.StatusTemporaryRedirect, []string{resource})
 	if e != nil {
 		return nil
+	}
+	if !locator.SchemeNamed(h.url.Scheme).OverHTTP() {
+		r, _ := c.openFTP(ctx, *req, h, resource) // the caller reports its own error
+		return r
 	}
 	x, err := c.send(ctx, req, &h)
 	if err != nil {

@@ -1,0 +1,54 @@
+package create
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"godwit/cmd/godwit/failure"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/remote"
+)
+
+func (g *getCommand) addCookieFlags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&g.spec.network.savedCookies, "save-cookies", "",
+		"write all cookies to this `file` at the end; URLs are downloaded in order, each with the cookies of those before")
+}
+
+// withCookies runs the downloads of a command, and saves the cookies even if the downloads fail.
+func (g *getCommand) withCookies(run func() error) error {
+	file, cookies := g.spec.network.savedCookies, g.spec.network.cookies
+	switch {
+	case file == "":
+		g.Revise = g.carryCookies
+		return run()
+	case len(g.Target.Servers) > 0:
+		return failure.Usagef("--save-cookies does not work with --server, because a service does not return cookies")
+	}
+	g.InOrder = true
+	err := run()
+	if err == nil {
+		return cookies.Save("--save-cookies", file)
+	}
+	if !cookies.Empty() { // a mistyped command must not empty the file
+		if unsaved := cookies.Save("--save-cookies", file); unsaved != nil {
+			g.App.Warn(unsaved.Error())
+		}
+	}
+	return err
+}
+
+// carryCookies adds to a refused download the cookies that other responses have set, and reports
+// whether there are new ones. Downloads that run at the same time do not share cookies from the start,
+// because a server may keep the choice of a file in the session.
+func (g *getCommand) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
+	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return remote.Header{Name: h.GetName()}.IsAuthorization() })
+	if hasLogin || want.GetMethod() != "" && want.GetMethod() != http.MethodGet ||
+		!slices.Contains([]string{"BAD_REQUEST", "UNAUTHORIZED", "FORBIDDEN"}, failed.GetWebErrorStatus()) {
+		return false
+	}
+	headers, added := g.spec.network.cookies.AddReceived(want.GetHeaders(), want.GetSource().GetUrl())
+	want.Headers = headers
+	return added
+}

@@ -1,0 +1,88 @@
+package create
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"strings"
+
+	"godwit/cmd/godwit/remotes"
+	"godwit/cmd/godwit/terminal"
+	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/chars"
+	"godwit/transfer/locator"
+	"godwit/transfer/remote"
+)
+
+// maxNumberedStem leaves room in a file name for a suffix and an extension, in bytes.
+const maxNumberedStem = 200
+
+// asksServerForName reports whether a download whose name is not given takes the server's name.
+func (g *getCommand) asksServerForName(source string) bool {
+	scheme := locator.SchemeOf(source)
+	return scheme.HasHost() && locator.Nameless(source) || g.contentDisposition && scheme.OverHTTP()
+}
+
+// setName changes the last segment of a destination.
+func (g *getCommand) setName(t *pb.Transfer, name string) error {
+	folder, _ := path.Split(t.GetDestination().GetUrl())
+	t.Destination.Url = locator.BelowURL(folder, name)
+	if !g.CustomID {
+		t.Id = ""
+	}
+	return setID(t)
+}
+
+// separateNameless ends the naming by servers. If that has left several URLs with the same
+// destination, the name of each gets a hash of its URL, which is the same in the next run.
+func (g *getCommand) separateNameless(all []*downloadRequest) error {
+	destination := func(t *pb.Transfer) string { return remotes.Identity(t.GetDestination().GetUrl(), t.GetDestination()) }
+	firstID, contested := map[string]string{}, map[string]bool{}
+	for _, o := range all {
+		if key := destination(o.transfer); firstID[key] == "" {
+			firstID[key] = o.transfer.GetId()
+		} else if firstID[key] != o.transfer.GetId() {
+			contested[key] = true
+		}
+	}
+	for _, o := range all {
+		separate := o.nameless && contested[destination(o.transfer)]
+		if o.nameless = false; !separate {
+			continue
+		}
+		name := o.name()
+		g.warn("several URLs would be saved as %s, so a hash of the URL is added to each name", name)
+		stem, extension := name, ""
+		if dot := strings.LastIndexByte(name, '.'); dot > 0 && len(name)-dot <= len(".parquet") {
+			stem = strings.TrimSuffix(name[:dot], ".tar")
+			extension = name[len(stem):]
+		}
+		sum := sha256.Sum256([]byte(o.transfer.GetSource().GetUrl()))
+		if err := g.setName(o.transfer, fmt.Sprintf("%s-%x%s", chars.Cut(stem, maxNumberedStem), sum[:6], extension)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nameHint returns a function that tells of the server's name for a completed download that was named
+// after its URL, if the two differ.
+func nameHint(all []*downloadRequest) func(*pb.Transfer) string {
+	byDestination := map[string]*downloadRequest{}
+	for _, o := range all {
+		if !o.named && !o.askedName {
+			byDestination[o.transfer.GetDestination().GetUrl()] = o
+		}
+	}
+	return func(t *pb.Transfer) string {
+		var response remote.Response
+		for _, h := range t.GetResponse().GetHeaders() {
+			response.Headers = append(response.Headers, remote.Header{Name: h.GetName(), Value: h.GetValue()})
+		}
+		o, offered := byDestination[t.GetDestination().GetUrl()], remote.AnswerName(response, "")
+		if o == nil || offered == "" || offered == o.name() {
+			return ""
+		}
+		return terminal.Printable(fmt.Sprintf("the server's name for %s is %s; --content-disposition uses that name", o.name(), offered))
+	}
+}

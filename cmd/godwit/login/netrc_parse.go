@@ -1,0 +1,82 @@
+package login
+
+import (
+	"strings"
+)
+
+// netrcEntry is a machine, or the default, of a netrc file.
+type netrcEntry struct {
+	machine        string
+	isDefault      bool
+	user, password string
+}
+
+// entries parses the file as curl does. A value may stand on another line than its keyword, and
+// unknown words are skipped.
+func (n Netrc) entries() []netrcEntry {
+	all := []netrcEntry{{}} // the first takes the words before any machine
+	for rest := string(n); rest != ""; {
+		var word string
+		if rest = strings.TrimLeft(rest, netrcSpace); strings.HasPrefix(rest, "#") {
+			_, rest, _ = strings.Cut(rest, "\n")
+			continue
+		}
+		word, rest = cutNetrcWord(rest)
+		switch entry := &all[len(all)-1]; strings.ToLower(word) {
+		case "machine":
+			word, rest = cutNetrcValue(rest)
+			all = append(all, netrcEntry{machine: word})
+		case "default":
+			all = append(all, netrcEntry{isDefault: true})
+		case "login":
+			entry.user, rest = cutNetrcValue(rest)
+		case "password":
+			entry.password, rest = cutNetrcValue(rest)
+		case "account":
+			_, rest = cutNetrcValue(rest)
+		case "macdef": // a macro ends with an empty line
+			for _, rest, _ = strings.Cut(rest, "\n"); strings.TrimSpace(word) != ""; {
+				word, rest, _ = strings.Cut(rest, "\n")
+			}
+		}
+	}
+	return all[1:]
+}
+
+const netrcSpace = " \t\r\n"
+
+// cutNetrcValue cuts the value of a keyword. On the keyword's line it may start with #.
+func cutNetrcValue(s string) (value, rest string) {
+	if s = strings.TrimLeft(s, " \t"); strings.HasPrefix(s, "#") {
+		return cutNetrcWord(s)
+	}
+	for s = strings.TrimLeft(s, netrcSpace); strings.HasPrefix(s, "#"); s = strings.TrimLeft(s, netrcSpace) {
+		_, s, _ = strings.Cut(s, "\n")
+	}
+	return cutNetrcWord(s)
+}
+
+// cutNetrcWord cuts the first word. In double quotes it may have spaces, and escapes with a backslash.
+func cutNetrcWord(s string) (word, rest string) {
+	if strings.HasPrefix(s, `"`) {
+		var out []byte
+		for i := 1; i < len(s) && s[i] != '\n'; i++ {
+			c := s[i]
+			if c == '"' {
+				return string(out), s[i+1:]
+			}
+			if c == '\\' && i+1 < len(s) {
+				i++
+				if c = s[i]; strings.IndexByte("nrt", c) >= 0 {
+					c = "\n\r\t"[strings.IndexByte("nrt", c)]
+				}
+			}
+			out = append(out, c)
+		}
+	}
+	end := strings.IndexAny(s, netrcSpace)
+	if end < 0 {
+		return s, ""
+	}
+	return s[:end], s[end:]
+}

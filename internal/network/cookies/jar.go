@@ -1,0 +1,193 @@
+// Package cookies stores HTTP cookies (RFC 6265), and reads and writes the cookie files of curl and
+// wget.
+//
+// The jar of net/http cannot list its cookies, and drops names and values that curl and browsers accept.
+package cookies
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"godwit/transfer/locator"
+)
+
+const (
+	// maxCookie is the limit for the name and the value of a cookie together, and maxHeader for a Cookie
+	// header, in bytes.
+	maxCookie = 4 << 10
+	maxHeader = 8 << 10
+	// maxPerDomain and maxDomains bound what servers can store.
+	maxPerDomain = 180
+	maxDomains   = 10_000
+)
+
+type cookie struct {
+	name, value  string
+	domain, path string
+	// subdomains: hosts below the domain get the cookie too.
+	subdomains, secure, httpOnly bool
+	// expires is zero for a session cookie.
+	expires time.Time
+}
+
+func (c *cookie) pair() string { return c.name + "=" + c.value }
+
+func (c *cookie) expired(now time.Time) bool { return !c.expires.IsZero() && !c.expires.After(now) }
+
+// Jar stores cookies. The zero value is empty, and safe for concurrent use.
+type Jar struct {
+	// Stored, if not nil, is called with the arguments of each Store that has cookies.
+	Stored func(u *url.URL, setCookie []string)
+	// Shared makes all chains of redirects use this jar itself. See [Jar.ForChain].
+	Shared bool
+
+	mu       sync.Mutex
+	byDomain map[string][]cookie
+	// loaded has the NAME=VALUE of each cookie from a file.
+	loaded map[string]bool
+	// borrowed: byDomain belongs to another jar, and is copied before the first change.
+	borrowed bool
+}
+
+// ForChain returns the jar for one request and its redirects. Unless j is shared, that is a copy: a
+// server may keep the choice of a file in a session, which simultaneous downloads must not share. A jar
+// that is not shared must not change after the first call. J may be nil.
+func (j *Jar) ForChain() *Jar {
+	switch {
+	case j == nil:
+		return &Jar{}
+	case j.Shared:
+		return j
+	}
+	return &Jar{Stored: j.Stored, byDomain: j.byDomain, loaded: j.loaded, borrowed: true}
+}
+
+// Store takes the values of Set-Cookie from a response for u.
+func (j *Jar) Store(u *url.URL, setCookie []string) {
+	if len(setCookie) == 0 {
+		return
+	}
+	now := time.Now()
+	j.mu.Lock()
+	if j.borrowed {
+		j.byDomain, j.borrowed = maps.Clone(j.byDomain), false
+		for domain, all := range j.byDomain {
+			j.byDomain[domain] = slices.Clone(all)
+		}
+	}
+	for _, line := range setCookie {
+		if c, ok := parseSetCookie(line, now); ok && c.bind(u) {
+			j.put(c, maxPerDomain, maxDomains)
+			j.byDomain[c.domain] = slices.DeleteFunc(j.byDomain[c.domain], func(c cookie) bool { return c.expired(now) })
+		}
+	}
+	j.mu.Unlock()
+	if j.Stored != nil {
+		j.Stored(u, setCookie)
+	}
+}
+
+// put adds or replaces a cookie. At a limit, the oldest cookie of the domain or any other domain is
+// dropped.
+func (j *Jar) put(c cookie, perDomain, domains int) {
+	if j.byDomain == nil {
+		j.byDomain = map[string][]cookie{}
+	}
+	all, known := j.byDomain[c.domain]
+	if i := slices.IndexFunc(all, func(old cookie) bool {
+		return old.name == c.name && old.path == c.path && old.subdomains == c.subdomains
+	}); i >= 0 {
+		all[i] = c
+		return
+	}
+	if len(all) >= perDomain {
+		all = slices.Delete(all, 0, 1)
+	}
+	if !known && len(j.byDomain) >= domains {
+		for other := range j.byDomain {
+			delete(j.byDomain, other)
+			break
+		}
+	}
+	j.byDomain[c.domain] = append(all, c)
+}
+
+// Header returns the Cookie header for a request, or "". Given is the header that the request has so
+// far. Its cookies are kept, except those from the jar's file, which the jar selects anew.
+func (j *Jar) Header(u *url.URL, given string) string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if len(j.byDomain) == 0 {
+		return given
+	}
+	var pairs []string
+	for pair := range strings.SplitSeq(given, ";") {
+		if pair = strings.TrimSpace(pair); pair != "" && !j.loaded[pair] {
+			pairs = append(pairs, pair)
+		}
+	}
+	now, size := time.Now(), len(strings.Join(pairs, "; "))
+	for _, c := range j.matching(u) {
+		pair := c.pair()
+		if c.expired(now) || size+len("; ")+len(pair) > maxHeader {
+			continue
+		}
+		pairs, size = append(pairs, pair), size+len("; ")+len(pair)
+	}
+	return strings.Join(pairs, "; ")
+}
+
+// Names returns the names of the cookies for a URL, and of those that have expired.
+func (j *Jar) Names(u *url.URL) (valid, expired []string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, c := range j.matching(u) {
+		if c.expired(time.Now()) {
+			expired = append(expired, c.name)
+		} else {
+			valid = append(valid, c.name)
+		}
+	}
+	return valid, expired
+}
+
+// matching returns the cookies for a URL, those with longer paths first.
+func (j *Jar) matching(u *url.URL) []cookie {
+	var found []cookie
+	host, path := hostOf(u), cmp.Or(u.EscapedPath(), "/")
+	for domain, more := host, true; more; {
+		for _, c := range j.byDomain[domain] {
+			if (domain == host || c.subdomains) && (!c.secure || isSecure(u)) && pathMatches(c.path, path) {
+				found = append(found, c)
+			}
+		}
+		_, domain, more = strings.Cut(domain, ".")
+		more = more && !isAddress(host)
+	}
+	slices.SortStableFunc(found, func(a, b cookie) int { return len(b.path) - len(a.path) })
+	return found
+}
+
+func pathMatches(cookiePath, path string) bool {
+	rest, ok := strings.CutPrefix(path, cookiePath)
+	return ok && (rest == "" || rest[0] == '/' || strings.HasSuffix(cookiePath, "/"))
+}
+
+func hostOf(u *url.URL) string { return strings.TrimSuffix(strings.ToLower(u.Hostname()), ".") }
+
+func isAddress(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil
+}
+
+// isSecure reports whether requests for a URL use TLS or stay on this machine.
+func isSecure(u *url.URL) bool {
+	address, _ := netip.ParseAddr(u.Hostname())
+	return locator.SchemeNamed(u.Scheme).TLS || address.IsLoopback() || hostOf(u) == "localhost"
+}

@@ -1,0 +1,85 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"godwit/internal/network"
+	"godwit/internal/network/answers"
+	"godwit/internal/network/cookies"
+	"godwit/internal/network/location"
+	"godwit/storage/backend"
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+// openFTP opens the file on an FTP server that a chain of redirects has led to. The server gets none of
+// the user's headers, only the login that the redirect names.
+func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resource string) (*backend.Response, *errcode.Error) {
+	var e *errcode.Error
+	switch {
+	case c.FTP == nil:
+		e = errcode.Errorf(errcode.RedirectScheme, "the server redirects to FTP, which only http:// and https:// URLs may do")
+	case h.method != http.MethodGet && h.method != http.MethodHead:
+		e = errcode.Errorf(errcode.RedirectScheme, "the server redirects a %s request to FTP", h.method)
+	default:
+		e = backend.CheckVersion(content.Validator{Resource: req.Validator.Resource}, content.Validator{Resource: resource})
+	}
+	if e != nil {
+		e.Op = "open"
+		return nil, e
+	}
+	req.URL, req.Home, req.Method, req.Headers = h.url.String(), "", h.method, nil
+	if h.login != "" {
+		req.Headers = []remote.Header{remote.LoginHeader(h.login)}
+	}
+	r, err := c.FTP.Open(ctx, req)
+	if err != nil {
+		return nil, network.OpenError(err, h.url)
+	}
+	r.Validator.Resource = resource
+	if h.linked.Digits != "" {
+		r.Checksum = h.linked
+	}
+	return r, nil
+}
+
+// OpenByGateway asks the HTTP proxy for an ftp:// URL to fetch the file itself, as curl and wget do.
+// Most proxies allow that, but CONNECT only to port 443. The response has the whole file. If the
+// proxy is no such gateway, the error is noTunnel, the proxy's refusal of CONNECT.
+func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error) {
+	u, e := location.ParseRemote(req.URL)
+	if e != nil {
+		return nil, e
+	}
+	h := hop{url: u, method: http.MethodGet, trusted: true, cookies: &cookies.Jar{}}
+	if req.DescribesOnly() {
+		h.method = http.MethodHead
+	}
+	req.Whole, req.Offset = true, 0
+	x, err := c.send(ctx, &req, &h)
+	if err != nil {
+		return nil, noTunnel
+	}
+	header := x.Response.Header
+	if answers.IsRedirect(x.Response.StatusCode) || strings.HasSuffix(header.Get("Content-Base")+header.Get("Content-Location"), "/") {
+		x.Discard()
+		return nil, backend.IsFolder()
+	}
+	r, e := c.accept(&req, &h, x, "")
+	if e == nil && h.method == http.MethodHead {
+		_ = r.Body.Close() // it is empty
+		r.Length, r.Body = 0, http.NoBody
+	}
+	switch {
+	case e == nil:
+		r.Ranges, r.ReportedSize, r.Shown.StatusCode = false, r.Size, 0
+		return r, nil
+	case slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.Status):
+		return nil, noTunnel
+	}
+	return nil, FileError(e)
+}
