@@ -1,0 +1,210 @@
+package network
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
+)
+
+const (
+	// refusalMemory is how long a refused login is not repeated, and acceptanceMemory how long an
+	// accepted login is trusted to work.
+	refusalMemory    = time.Minute
+	acceptanceMemory = 10 * time.Minute
+	// loginWait is how long other attempts wait for the first attempt. Servers delay a refusal by
+	// seconds. An HTTP request includes its content, so the wait for it is shorter.
+	loginWait   = 10 * time.Second
+	requestWait = 3 * time.Second
+	// maxRefusedFolders is the number of folders after which a refusal covers a whole HTTP server.
+	maxRefusedFolders = 3
+	maxLogins         = 4096
+)
+
+// Logins keeps a wrong password from being sent once for each file, which locks accounts. Until a
+// server has accepted some credentials, they are used for one attempt at a time. After a refusal
+// the other attempts fail with the same error, without reaching the server.
+//
+// The zero value is ready, and safe for concurrent use.
+type Logins struct {
+	mu     sync.Mutex
+	states map[[sha256.Size]byte]*loginState
+}
+
+// loginState is what is known about some credentials at one server.
+type loginState struct {
+	acceptedAt time.Time
+	refusals   []refusal
+	// trial is closed when the attempt that others wait for has ended. They stop waiting at trialEnd.
+	trial    chan struct{}
+	trialEnd time.Time
+}
+
+type refusal struct {
+	// began is the start of the attempt, and at its end.
+	began, at time.Time
+	folder    string
+	err       errcode.Error
+}
+
+type retriedKey struct{}
+
+// Retried returns the context for work that a user has asked to repeat after a refused login. Logins
+// ignores the refusals of attempts that began up to the given time, because the account may have been repaired.
+func Retried(ctx context.Context, failed time.Time) context.Context {
+	return context.WithValue(ctx, retriedKey{}, failed)
+}
+
+// Connect calls login, which connects to a server and logs in, unless the account was just refused.
+// Account has the server, the credentials and the network settings. A refusal is an error with the
+// code errcode.Login.
+func (l *Logins) Connect(ctx context.Context, account any, login func() error) error {
+	a, e := l.begin(ctx, account, "", loginWait)
+	if e != nil {
+		return e
+	}
+	defer a.End()
+	err := login()
+	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login { //nolint:errorlint // a wrapped refusal is not the result
+		// Some servers refuse a further connection with the reply for a wrong password.
+		a.refused(e)
+		a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
+	} else if err == nil {
+		a.accepted()
+	}
+	return err
+}
+
+// Request begins an HTTP request to u with the headers of a user, or returns the error of an earlier
+// request with the same password. The caller ends the attempt.
+//
+// Status 401 may concern a single file or method. It therefore counts only for its method, only if the
+// server has accepted no such request, and at first only for the folder of the file, unless wholeServer
+// is set.
+func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []remote.Header, n remote.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
+	if _, password, _ := remote.Login(headers); password == "" {
+		return nil, nil
+	}
+	folder := ""
+	if !wholeServer {
+		folder = u.ResolveReference(&url.URL{Path: "."}).Path
+	}
+	return l.begin(ctx, []any{method, u.Scheme, u.Host, headers, n}, folder, requestWait)
+}
+
+// LoginAttempt is one use of some credentials. The methods of a nil attempt do nothing.
+type LoginAttempt struct {
+	logins *Logins
+	state  *loginState
+	folder string
+	began  time.Time
+	// trial is not nil if others wait for the attempt.
+	trial chan struct{}
+}
+
+func (l *Logins) begin(ctx context.Context, account any, folder string, wait time.Duration) (*LoginAttempt, *errcode.Error) {
+	key := sha256.Sum256(fmt.Appendf(nil, "%#v", account))
+	failed, _ := ctx.Value(retriedKey{}).(time.Time)
+	for {
+		l.mu.Lock()
+		s := l.stateOf(key)
+		now := time.Now()
+		a := &LoginAttempt{logins: l, state: s, folder: folder, began: now}
+		e, trial, left := s.refusalFor(folder, failed), s.trial, s.trialEnd.Sub(now)
+		free := s.isAccepted() || trial == nil || left <= 0
+		if e == nil && trial == nil && !s.isAccepted() {
+			a.trial = make(chan struct{})
+			s.trial, s.trialEnd = a.trial, now.Add(wait)
+		}
+		l.mu.Unlock()
+		if e != nil {
+			return nil, e
+		}
+		if free {
+			return a, nil
+		}
+		select {
+		case <-trial:
+		case <-time.After(left):
+		case <-ctx.Done():
+			return nil, canceled(context.Cause(ctx), "the server")
+		}
+	}
+}
+
+// stateOf must be called with mu held.
+func (l *Logins) stateOf(key [sha256.Size]byte) *loginState {
+	if l.states[key] == nil {
+		if l.states == nil || len(l.states) >= maxLogins {
+			l.states = map[[sha256.Size]byte]*loginState{}
+		}
+		l.states[key] = &loginState{}
+	}
+	return l.states[key]
+}
+
+func (s *loginState) isAccepted() bool { return time.Since(s.acceptedAt) < acceptanceMemory }
+
+// refusalFor returns a copy of the error that applies to a folder, or nil. Only recent refusals of
+// attempts that began after a time count.
+func (s *loginState) refusalFor(folder string, after time.Time) *errcode.Error {
+	count := 0
+	for _, r := range s.refusals {
+		if time.Since(r.at) >= refusalMemory || !r.began.After(after) {
+			continue
+		}
+		if count++; count == maxRefusedFolders || r.folder == folder {
+			return &r.err
+		}
+	}
+	return nil
+}
+
+func (a *LoginAttempt) update(change func(*loginState)) {
+	if a != nil {
+		a.logins.mu.Lock()
+		defer a.logins.mu.Unlock()
+		change(a.state)
+	}
+}
+
+func (a *LoginAttempt) accepted() {
+	a.update(func(s *loginState) { s.acceptedAt, s.refusals = time.Now(), nil })
+}
+
+func (a *LoginAttempt) refused(e *errcode.Error) {
+	a.update(func(s *loginState) {
+		if !s.isAccepted() {
+			s.refusals = append(s.refusals, refusal{a.began, time.Now(), a.folder, *e})
+			s.refusals = s.refusals[max(0, len(s.refusals)-maxRefusedFolders):]
+		}
+	})
+}
+
+// Responded records the final status of the server that got the password. For status 401, refusal
+// returns the error.
+func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
+	switch {
+	case a == nil:
+	case status == http.StatusUnauthorized:
+		a.refused(refusal())
+	case status >= http.StatusOK && status < http.StatusBadRequest:
+		a.accepted()
+	}
+}
+
+// End lets the attempts proceed that wait for this one.
+func (a *LoginAttempt) End() {
+	a.update(func(s *loginState) {
+		if a.trial != nil {
+			close(a.trial)
+			a.trial, s.trial = nil, nil
+		}
+	})
+}
