@@ -35,7 +35,9 @@ func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, 
 	r.RegisterClient(webdav.New(routes), "webdav", "webdavs")
 	r.RegisterClient(hf.New(routes, hub), "hf")
 	r.RegisterClient(ftpClient, "ftp", "ftps")
-	r.RegisterClient(sftp.New(sftp.Config{Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent}), "sftp")
+	r.RegisterClient(sftp.New(sftp.Config{
+		Endpoint: config, User: ssh.User, KnownHosts: ssh.KnownHosts, Keys: ssh.Keys, Agent: ssh.Agent, Personal: n.role.foreground,
+	}), "sftp")
 	return r
 }
 

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -79,6 +80,13 @@ type BeginOptions struct {
 	Header http.Header
 	// NoCRC64 reports that the server copies the parts, so that their checksums are not known.
 	NoCRC64 bool
+}
+
+// SameFile reports whether the ETags of two local files belong to versions of one file, and not to a
+// file and its replacement. Such a tag begins with the inode and a hyphen.
+func SameFile(etag, other string) bool {
+	inode, _, found := strings.Cut(etag, "-")
+	return found && strings.HasPrefix(other, inode+"-")
 }
 
 // CopySource is the version of an object that a server copies.

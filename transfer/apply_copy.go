@@ -35,7 +35,7 @@ func (m *machine) prepareSource() {
 
 // openSource requests the source from its first byte on; with whole, without a range.
 func (m *machine) openSource(whole bool) {
-	whole = whole || m.fallback(FallbackWhole) != nil
+	whole = whole || m.Spec.MayGrow(m.Spec.Source) || m.fallback(FallbackWhole) != nil
 	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Source), Node: m.c.Node, Whole: whole})
 	m.do(Open{URL: m.Spec.Source, Whole: whole})
 }

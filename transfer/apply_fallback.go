@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -103,13 +104,28 @@ func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
 	}
-	return m.fallback(FallbackWhole) != nil || m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest
+	return m.Spec.MayGrow(m.SourceURL()) || m.fallback(FallbackWhole) != nil || m.Failures > 0 && m.Failures%2 == 0 && m.Err != nil && m.Err.Status >= http.StatusBadRequest
 }
 
 // askedWhole reports whether the last request had no range.
 func (m *machine) askedWhole() bool {
 	last := len(m.History) - 1
 	return last >= 0 && m.History[last].Whole || m.Spec.Method != "" && m.Spec.Method != http.MethodGet
+}
+
+// LoginRefused returns the time of the last request whose login the server refused, or zero. It is
+// also zero while that request is only repeated without a range.
+func (s *State) LoginRefused() time.Time {
+	for i, a := range slices.Backward(s.History) {
+		if a.Err == nil || a.Err.Code != errcode.Login && a.Err.Status != http.StatusUnauthorized {
+			continue
+		}
+		if i == len(s.History)-2 && !a.Whole && s.History[i+1].Whole {
+			break
+		}
+		return a.Time
+	}
+	return time.Time{}
 }
 
 // partRefused reports whether a request failed that may succeed without a range. Stored bytes are
@@ -149,6 +165,7 @@ func (m *machine) hasFailedTooOften() bool {
 // answeredWhole decides from the answer to a plain request whether the source supports ranges: not
 // if it has refused one.
 func (m *machine) answeredWhole(ev *Opened) {
+	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.SourceURL())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {
 		ev.Ranges = ev.Ranges && m.fallback(FallbackWhole) == nil
 		return

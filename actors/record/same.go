@@ -1,11 +1,14 @@
 package record
 
 import (
+	"bytes"
+	"encoding/pem"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"godwit/transfer/locator"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
 
@@ -40,6 +43,16 @@ func usesFileServer(s *request.Spec) bool {
 func needsAnyPair(s *request.Spec) bool {
 	to := locator.SchemeOf(s.Destination)
 	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")
+}
+
+// needsSSHSettings reports whether versions before format 4 would ignore some settings for SSH. They
+// know only a single private key.
+func needsSSHSettings(n *remote.Network) bool {
+	if n.SSHConfig != "" {
+		return true
+	}
+	key, rest := pem.Decode([]byte(n.Key))
+	return n.Certificate == "" && n.Key != "" && (key == nil || len(bytes.TrimSpace(rest)) > 0)
 }
 
 // needsFileServerProxy reports whether a transfer has a proxy that versions before format 3 would

@@ -38,7 +38,7 @@ const (
 func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
-		if hasAccount(b.GetSpec()) || b.GetSpec().GetTotalRate() != "" {
+		if hasAccount(b.GetSpec()) || b.GetSpec().GetTotalRate() != "" || b.GetSpec().GetIgnoreSize() {
 			return NewestFormat
 		}
 		// Older versions would ignore that an upload is in place, and rename or send it again.
@@ -200,7 +200,7 @@ func (r *Transfer) Encode(s *transfer.State, owner *recordpb.Owner, epoch uint64
 	if needsFileServerProxy(&s.Spec) { // the proxy is sealed, so the body does not show it
 		format = max(format, formatFileServers)
 	}
-	if needsAnyPair(&s.Spec) || s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted {
+	if needsAnyPair(&s.Spec) || needsSSHSettings(&s.Spec.Network) || s.Gen.ServerSide && s.Phase != transfer.PhaseCompleted {
 		format = NewestFormat
 	}
 	return r.enclose(r.Body, format, owner, epoch)

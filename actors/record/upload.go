@@ -54,7 +54,7 @@ func encodeNetwork(n remote.Network) *recordpb.Network {
 	return &recordpb.Network{
 		Proxy: n.Proxy, HttpProxy: n.HTTPProxy, HttpsProxy: n.HTTPSProxy, NoProxy: n.NoProxy,
 		Authorities: n.Authorities, Certificate: n.Certificate, Key: n.Key, InsecureTls: n.InsecureTLS,
-		FirstByteTimeoutMs: n.FirstByteTimeout.Milliseconds(), HostKey: n.HostKey,
+		FirstByteTimeoutMs: n.FirstByteTimeout.Milliseconds(), HostKey: n.HostKey, SshConfig: n.SSHConfig,
 		FtpProxy: n.FTPProxy, SftpProxy: n.SFTPProxy, ProxyInsecure: n.ProxyInsecure,
 	}
 }
@@ -63,7 +63,7 @@ func decodeNetwork(n *recordpb.Network) remote.Network {
 	return remote.Network{
 		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
 		Authorities: n.GetAuthorities(), Certificate: n.GetCertificate(), Key: n.GetKey(), InsecureTLS: n.GetInsecureTls(),
-		FirstByteTimeout: time.Duration(n.GetFirstByteTimeoutMs()) * time.Millisecond, HostKey: n.GetHostKey(),
+		FirstByteTimeout: time.Duration(n.GetFirstByteTimeoutMs()) * time.Millisecond, HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),
 		FTPProxy: n.GetFtpProxy(), SFTPProxy: n.GetSftpProxy(), ProxyInsecure: n.GetProxyInsecure(),
 	}
 }

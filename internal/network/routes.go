@@ -20,6 +20,9 @@ const maxRoutes = 64
 // Routes reach servers, each as a request and the configuration say. They are safe for
 // concurrent use and keep connections.
 type Routes struct {
+	// Logins are those at HTTP servers.
+	Logins Logins
+
 	config Config
 	mu     sync.Mutex
 	routes map[routeKey]*Route

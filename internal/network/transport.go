@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -8,17 +9,22 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strconv"
 
 	"godwit/internal/network/egress"
 	"godwit/internal/network/location"
 	"godwit/panics"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 )
 
 // Transport is what the clients of other protocols than HTTP share with [Client]:
 // policy, proxies, logins and time-outs.
 type Transport struct {
+	// Logins are those at the servers of the transport.
+	Logins Logins
+
 	scheme string
 	config Config
 }
@@ -40,6 +46,23 @@ func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) 
 		return nil, e
 	}
 	return t.dialRoute(ctx, r, address, t.config.Policy)
+}
+
+// Admit returns the canonical form of a host:port that does not come from a URL. With relayed, another
+// server makes the connection, and the policy is applied as it is behind a proxy.
+func (t *Transport) Admit(address string, relayed bool) (string, error) {
+	canonical, e := locator.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
+	if e != nil {
+		return "", e
+	}
+	u, err := url.Parse(canonical)
+	if err != nil || u.Path != "/f" {
+		return "", errcode.Errorf(errcode.URLHost, "%.100q is not a host and a port", address)
+	}
+	if relayed {
+		err = t.config.Policy.Check(u, true)
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(t.scheme).Port))), err
 }
 
 // DialBeside connects to another port of the server at host:port that control leads to,

@@ -3850,7 +3850,7 @@ components:
           description: PEM certificates that are trusted besides those of the node's system.
           type: string
         clientCertificate:
-          description: In PEM, for a server that asks for a certificate. A key alone is for an SFTP server.
+          description: In PEM, for a server that asks for a certificate. A key alone is for an SFTP server; it has no passphrase, and a line with its SSH certificate may follow.
           type: string
         clientKey:
           type: string
@@ -3882,6 +3882,9 @@ components:
           description: Accepts any certificate of an https:// proxy that this message names. The proxy of the node's configuration is always verified.
           type: boolean
         sftpProxy:
+          type: string
+        sshConfig:
+          description: Settings for SFTP servers in the format of ssh_config, such as "ProxyJump HOST" or "Ciphers +aes128-cbc". A service refuses settings that name files. See docs/ftp.md.
           type: string
       type: object
     Node:
@@ -4899,6 +4902,9 @@ components:
             - OVERWRITE
             - SKIP
           type: string
+        ignoreSize:
+          description: Accepts a source that is appended to while it is read. The result has at least what the source had at the start. A source on a server is read in one request, which cannot resume.
+          type: boolean
         labels:
           additionalProperties:
             type: string

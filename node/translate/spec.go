@@ -143,7 +143,7 @@ func toNetwork(n *pb.Network) (remote.Network, *errcode.Error) {
 	asked := remote.Network{
 		Proxy: n.GetProxy(), HTTPProxy: n.GetHttpProxy(), HTTPSProxy: n.GetHttpsProxy(), NoProxy: n.GetNoProxy(),
 		Authorities: n.GetCaCertificates(), Certificate: n.GetClientCertificate(), Key: n.GetClientKey(), InsecureTLS: n.GetInsecureTls(),
-		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(), HostKey: n.GetHostKey(),
+		FirstByteTimeout: n.GetFirstByteTimeout().AsDuration(), HostKey: n.GetHostKey(), SSHConfig: n.GetSshConfig(),
 		FTPProxy: n.GetFtpProxy(), SFTPProxy: n.GetSftpProxy(), ProxyInsecure: n.GetProxyInsecure(),
 	}
 	checked := asked

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"godwit/internal/network"
 	"godwit/transfer/content"
 	"godwit/transfer/remote"
 )
@@ -39,6 +40,9 @@ type Request struct {
 	// Whole asks for the content without a Range header. A file on an SFTP or FTP server is read
 	// to its end, whatever size the server reports.
 	Whole bool
+	// Growing, together with Whole, accepts a file that is appended to while it is read. The body has
+	// at least what the file had when it was opened.
+	Growing bool
 	// Retain says that more ranges may be requested until the context ends, so that a file must
 	// stay open: some servers remove a file when it is closed.
 	Retain bool
@@ -49,6 +53,12 @@ type Request struct {
 // DescribesOnly reports whether a request asks for no content. Only SFTP and FTP servers are asked
 // for a range of length 0.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
+
+// Retried returns the context for requests that repeat a login which was refused up to some time. Without
+// it, backends remember a refused login for a while and do not send it again.
+func Retried(ctx context.Context, refused time.Time) context.Context {
+	return network.Retried(ctx, refused)
+}
 
 // Response is an accepted answer whose body is being delivered.
 type Response struct {

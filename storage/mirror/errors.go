@@ -30,7 +30,7 @@ func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || concerns
 // concernsAll reports whether every other file would fail in the same way.
 func concernsAll(e *errcode.Error) bool {
 	switch e.Code {
-	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.TLSVerify, errcode.Egress, errcode.DNS,
+	case errcode.StoreFull, errcode.Login, errcode.ProxyAuth, errcode.HostKey, errcode.SSHAlgorithm, errcode.Network, errcode.TLSVerify, errcode.Egress, errcode.DNS,
 		errcode.RemoteNotFound, errcode.RemoteOutside, errcode.RemoteReadOnly, errcode.RemoteSecret, errcode.HubDenied, errcode.HubNotFound:
 		return true
 	case errcode.StoreDenied: // the credentials are refused, not only the access to one file

@@ -50,6 +50,8 @@ type end struct {
 	// store is nil for a server, and files is nil unless the folder is local.
 	store storage.ObjectStore
 	files *dir.Objects
+	// growing accepts files that are appended to while they are read.
+	growing bool
 	// hidden reports whether a path belongs to the node itself; nil if none can.
 	hidden func(path string) bool
 }
@@ -71,6 +73,7 @@ func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirro
 	if m.source, err = newEnd(backends, from, rules.Links == tree.LinksFollow); err != nil {
 		return nil, err
 	}
+	m.source.growing = t.MayGrow(t.Source)
 	if m.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}

@@ -34,6 +34,8 @@ type reader struct {
 	mode        fs.FileMode
 	contentType string
 	encoded     bool
+	// growing accepts a file that is appended to.
+	growing     bool
 	transferred func(n int) error
 
 	size   int64
@@ -49,7 +51,7 @@ type check struct {
 
 // open opens a file. With whole, the size that a file server reports is ignored.
 func (x *end) open(ctx context.Context, path string, whole bool) (*reader, error) {
-	r := &reader{crc: crc64nvme.New()}
+	r := &reader{crc: crc64nvme.New(), growing: x.growing}
 	if x.store != nil {
 		body, info, err := x.store.Open(ctx, x.name(path), 0)
 		if err != nil {
@@ -62,7 +64,7 @@ func (x *end) open(ctx context.Context, path string, whole bool) (*reader, error
 		return r, nil
 	}
 	req := x.at(path).Request()
-	req.Whole = whole || x.scheme.OverHTTP()
+	req.Whole, req.Growing = whole || x.growing || x.scheme.OverHTTP(), x.growing
 	resp, err := x.Open(ctx, req)
 	if err != nil {
 		return nil, err
@@ -85,6 +87,12 @@ func (r *reader) expect(sum content.Checksum) {
 
 // Read implements io.Reader.
 func (r *reader) Read(p []byte) (int, error) {
+	if left := r.version.Size - r.size; r.growing && r.version.Size >= 0 {
+		if left == 0 {
+			return 0, r.checkEnd()
+		}
+		p = p[:min(int64(len(p)), left)]
+	}
 	n, err := r.body.Read(p[:min(len(p), chunkSize)])
 	r.size += int64(n)
 	_, _ = r.crc.Write(p[:n]) // hashes never fail
@@ -113,7 +121,7 @@ func (r *reader) checkEnd() error {
 		return errChanged()
 	}
 	r.version.Size = r.size
-	if f, isFile := r.body.(fs.File); isFile {
+	if f, isFile := r.body.(fs.File); isFile && !r.growing {
 		if now, err := f.Stat(); err != nil || now.Size() != r.size || !now.ModTime().Equal(r.version.ModTime) {
 			return errChanged()
 		}

@@ -138,6 +138,7 @@ const (
 	TLSHandshake   Code = "tls.handshake"
 	ProxyAuth      Code = "proxy.auth"
 	HostKey        Code = "ssh.host_key"
+	SSHAlgorithm   Code = "ssh.algorithm"
 	Login          Code = "login.refused"
 	Protocol       Code = "http.protocol"
 	Status         Code = "http.status"

@@ -14,11 +14,14 @@ type Network struct {
 	NoProxy string
 	// Authorities are PEM certificates that are trusted besides those of the system.
 	Authorities string
-	// Certificate and Key are in PEM, for servers that request them. A Key alone is for SSH.
+	// Certificate and Key are in PEM, for servers that request them. A Key alone is for SSH, and may
+	// have several keys, public keys and SSH certificates.
 	Certificate, Key string
 	// HostKey are the SHA-256 fingerprints, separated by commas, of which an SSH server
 	// must have one; "" for what the node knows of it.
 	HostKey string
+	// SSHConfig has settings for SSH servers in the format of ssh_config.
+	SSHConfig string
 	// InsecureTLS accepts any certificate of the server, ProxyInsecure of an https proxy.
 	InsecureTLS, ProxyInsecure bool
 	// FirstByteTimeout is how long the server may take to begin an answer, 0 for the

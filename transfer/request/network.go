@@ -13,7 +13,7 @@ func checkNetwork(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Duration, "network", "the time for the first byte cannot be negative")
 	}
 	if size := len(n.Proxy) + len(n.HTTPProxy) + len(n.HTTPSProxy) + len(n.FTPProxy) + len(n.SFTPProxy) + len(n.NoProxy) +
-		len(n.Authorities) + len(n.Certificate) + len(n.Key) + len(n.HostKey); size > maxNetwork {
+		len(n.Authorities) + len(n.Certificate) + len(n.Key) + len(n.HostKey) + len(n.SSHConfig); size > maxNetwork {
 		return errcode.Invalid(errcode.Network, "network", "proxies and certificates together have at most %d bytes, not %d", maxNetwork, size)
 	}
 	return nil

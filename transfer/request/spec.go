@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"godwit/transfer/content"
+	"godwit/transfer/locator"
 	"godwit/transfer/namespace"
 	"godwit/transfer/remote"
 )
@@ -102,6 +103,8 @@ type Spec struct {
 	RandomAccess bool `option:"random_access"`
 	// NoShare: nothing is taken from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
+	// IgnoreSize accepts a source that is appended to while it is read.
+	IgnoreSize bool `option:"ignore_size"`
 	// ObjectHeaders are what a result in S3 is stored with.
 	ObjectHeaders []remote.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
@@ -178,6 +181,13 @@ func (s *Spec) Checksums() []content.Checksum {
 		sums = append(sums, s.Declared)
 	}
 	return sums
+}
+
+// MayGrow reports whether the file at a source URL may grow while it is read. Objects in S3 and files
+// of a repository never do.
+func (s *Spec) MayGrow(source string) bool {
+	scheme := locator.SchemeOf(source)
+	return s.IgnoreSize && !scheme.HasBuckets() && !scheme.Hub
 }
 
 // ContinuesDestination reports whether an existing destination is replaced only if it is the

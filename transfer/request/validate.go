@@ -185,6 +185,8 @@ func checkNumbers(s *Spec) *errcode.Error {
 		return errcode.Invalid(errcode.Connections, "connections", "the number of connections must be 0 to %d, not %d", maxConnections, s.Connections)
 	case s.RateLimit != 0 && s.RateLimit < leastRate:
 		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", leastRate, s.RateLimit)
+	case s.IgnoreSize && (s.RandomAccess || s.ContinueFrom != ""):
+		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
 	case s.RandomAccess && s.Direction == Upload:
 		return errcode.Invalid(errcode.Field, "randomAccess", "only a download can be read while it runs")
 	case s.Retries < 0 || s.Retries > maxRetries:

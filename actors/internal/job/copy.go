@@ -28,7 +28,7 @@ func (t *job) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
 		URL: spec.Source, Method: http.MethodGet, Headers: spec.SourceHeaders, Network: spec.SourceNetwork,
-		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "",
+		Length: content.UnknownSize, Size: content.UnknownSize, Unprotected: spec.SHA256 != "", Growing: spec.MayGrow(spec.Source),
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http" //nolint:depguard // only for http.Header; no request is made here
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -164,13 +165,23 @@ func (t *job) fenced(ctx actor.Context) {
 	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
 }
 
+// workContext returns the context for requests of the current run. A transfer that runs again after a
+// refused login tries that login again.
+func (t *job) workContext() context.Context {
+	if refused := t.state.LoginRefused(); !refused.IsZero() {
+		// The login began a moment after its attempt was recorded.
+		return backend.Retried(t.run.Context(), refused.Add(time.Second))
+	}
+	return t.run.Context()
+}
+
 // runWork runs I/O whose result is an event of the current run.
 func (t *job) runWork(ctx actor.Context, work func(context.Context) transfer.Event) {
-	run := t.run
+	run, workContext := t.run, t.workContext()
 	done := run.Begin()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
-		ev := work(run.Context())
+		ev := work(workContext)
 		if run.Context().Err() != nil || ev == nil {
 			return nil
 		}
@@ -231,7 +242,7 @@ func (t *job) checkSource(ctx actor.Context) {
 func RequestFor(s *transfer.State, url string, offset, length int64) backend.Request {
 	return backend.Request{
 		URL: url, Method: s.Spec.Method, Headers: s.Spec.Headers, Home: s.Spec.Source, Network: s.Spec.Network, Body: s.Spec.Body,
-		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "",
+		Offset: offset, Length: length, Size: content.UnknownSize, Unprotected: s.Spec.SHA256 != "", Growing: s.Spec.MayGrow(url),
 	}
 }
 

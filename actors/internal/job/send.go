@@ -84,9 +84,10 @@ func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Cont
 		sender.Expect(sum)
 	}
 	done := run.Begin()
+	workContext := t.workContext()
 	t.Go(ctx, func(context.Context) any {
 		defer done()
-		if ev := work(sender, run.Context()); ev != nil && run.Context().Err() == nil {
+		if ev := work(sender, workContext); ev != nil && run.Context().Err() == nil {
 			report(ev)
 		}
 		return nil
@@ -101,6 +102,7 @@ func (t *job) content(run *fetch.Run) *send.Content {
 		}
 		return &send.Pinned{
 			Store: t.cfg.Stores.Of(spec, s.Source), Name: locator.NameInStore(s.Source), Pin: s.Pin, What: "the source", StoreError: record.StoreError,
+			Growing: spec.MayGrow(s.Source),
 		}
 	}
 	return send.NewContent(run, spec.Content(), sourceOf, func(n int64) { t.cfg.Meter.Sent(t.namespace(), host, n) })

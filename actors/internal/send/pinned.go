@@ -23,6 +23,8 @@ type Pinned struct {
 	Store storage.ObjectStore
 	Name  string
 	Pin   request.Pin
+	// Growing accepts a file that was appended to. Only the recorded size is read.
+	Growing bool
 	// What names the content in errors: "the source".
 	What string
 	// StoreError converts an error of the store.
@@ -49,7 +51,9 @@ func (p *Pinned) Open(ctx context.Context, offset int64) (io.ReadCloser, error) 
 	case err != nil:
 		return nil, p.StoreError(err)
 	}
-	if now := PinOf(info); now.ETag != p.Pin.ETag || now.Size != p.Pin.Size || !now.Modified.Equal(p.Pin.Modified) {
+	now := PinOf(info)
+	grown := p.Growing && now.Size >= p.Pin.Size && storage.SameFile(now.ETag, p.Pin.ETag)
+	if !grown && (now.ETag != p.Pin.ETag || now.Size != p.Pin.Size || !now.Modified.Equal(p.Pin.Modified)) {
 		_ = body.Close()
 		return nil, p.changed()
 	}
@@ -104,6 +108,7 @@ func (p *Pinned) check(body io.Reader) *errcode.Error {
 	switch {
 	case err != nil:
 		return p.StoreError(err)
+	case p.Growing && info.Size() >= p.Pin.Size:
 	case info.Size() != p.Pin.Size || !info.ModTime().Equal(p.Pin.Modified):
 		return p.changed()
 	}

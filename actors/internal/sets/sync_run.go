@@ -62,7 +62,7 @@ func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
 
 // step carries out the current step. Afterwards the table of the run has its results.
 func (w *syncWorker) step(ctx context.Context) *errcode.Error {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(backend.Retried(ctx, time.Now())) // a run stops at its first refused login
 	defer cancel()
 	if err := w.pin(ctx); err != nil {
 		return err

@@ -22,7 +22,7 @@ const maxChanges = 1
 func keyOf(s *transfer.State) []byte {
 	spec := &s.Spec
 	switch {
-	case spec.NoShare, spec.HasRateLimit(), spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
+	case spec.NoShare, spec.IgnoreSize, spec.HasRateLimit(), spec.RandomAccess, spec.ContinueFrom != "", s.SourceIndex > 0, s.Changes > maxChanges:
 		return nil
 	case !locator.SchemeOf(spec.Source).OverHTTP():
 		return nil

@@ -93,11 +93,11 @@ func flagsAddedBy(cmd *cobra.Command, adders ...func(*cobra.Command)) (added []s
 func (c *copyCommand) run(ctx context.Context, source, destination string) error {
 	g := &c.get
 	defer g.spec.places.Connect(ctx, g.App, &g.Target)()
-	source, from, err := c.locate(source)
+	source, from, err := c.locate(g.expandHost(source))
 	if err != nil {
 		return err
 	}
-	destination, to, err := c.locate(destination)
+	destination, to, err := c.locate(g.expandHost(destination))
 	if err != nil {
 		return err
 	}

@@ -68,10 +68,10 @@ func (f *endFlags) over(shared networkFlags) networkFlags {
 	return n
 }
 
-// withKeyFor returns the options without a key that is of the wrong kind for an end: a key alone is
-// for SSH, and a key with a certificate is for TLS.
+// withKeyFor returns the options without a key that is of the wrong kind for an end: a key with an
+// X.509 certificate is for TLS, and any other key is for SSH.
 func (f networkFlags) withKeyFor(end *pb.Endpoint) networkFlags {
-	if locator.SchemeOf(end.GetUrl()).SSH != (f.certFile == "") {
+	if locator.SchemeOf(end.GetUrl()).SSH != f.hasSSHKey() {
 		f.certFile, f.keyFile = "", ""
 	}
 	return f
@@ -90,7 +90,9 @@ func (s *serverSource) apply(t *pb.Transfer) (err error) {
 	if download.Headers, err = option.Headers(s.headers); err != nil {
 		return err
 	}
-	s.network.apply(download)
+	if err := s.network.apply(download); err != nil {
+		return err
+	}
 	t.Source.Headers, t.Source.Network = download.GetHeaders(), download.GetNetwork()
 	t.Destination.Headers, t.Destination.Network = t.GetHeaders(), t.GetNetwork()
 	t.Headers, t.Network = nil, nil

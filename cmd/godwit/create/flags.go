@@ -156,7 +156,9 @@ func (f *specFlags) fill(t *pb.Transfer) (err error) {
 	if t.Headers, err = option.Headers(f.headers); err != nil {
 		return err
 	}
-	f.network.apply(t)
+	if err := f.network.apply(t); err != nil {
+		return err
+	}
 	if t.Labels, err = option.Labels(f.labels); err != nil {
 		return err
 	}

@@ -129,6 +129,9 @@ func (g *getCommand) run(ctx context.Context, args []string) error {
 	if err := g.resolveIfExists(); err != nil {
 		return err
 	}
+	for i, arg := range args {
+		args[i] = g.expandHost(arg)
+	}
 	if g.recursive {
 		return g.downloadFolder(ctx, args)
 	}

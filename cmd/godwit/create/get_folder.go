@@ -35,6 +35,7 @@ const adviceTimeout = 3 * time.Second
 var folderFlags = []string{
 	"recursive", "directory-prefix", "if-exists", "if-newer", "continue", "checksum-file",
 	"header", "user", "load-cookies", "save-cookies", "proxy", "no-proxy", "proxy-insecure", "first-byte-timeout", "cacert", "cert", "key", "insecure-tls", "host-key",
+	"ssh-config", "ssh-option", "pass", "pass-file", "ignore-size",
 	"source-endpoint-url", "source-profile", "no-sign-request", "request-payer",
 	"retries", "limit-rate", "total-rate", "priority", "cost-policy", "label", "detach", "timeout",
 	"server", "quiet", "no-progress", "output", "data-dir", "log-level", "api-token-file", "namespace", "tls-key", "tls-cert", "tls-ca",

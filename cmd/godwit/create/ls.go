@@ -71,7 +71,7 @@ if some folders could not be read.`,
 
 func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 	defer l.places.Connect(ctx, a, &l.target)()
-	place, err := l.locate(arg)
+	place, err := l.locate(l.network.expandHost(a, &l.target, &l.places, arg))
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,9 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 	if t.Headers, err = option.Headers(l.headers); err != nil {
 		return err
 	}
-	l.network.apply(t)
+	if err := l.network.apply(t); err != nil {
+		return err
+	}
 	l.request.Place = t.GetSource()
 	if locator.SchemeOf(url).HasHost() {
 		l.request.Place.Headers, l.request.Place.Network = t.GetHeaders(), t.GetNetwork()

@@ -4,23 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/net/http/httpproxy"
-	"golang.org/x/term"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"godwit/cmd/godwit/cli"
-	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/option"
 	"godwit/cmd/godwit/session"
-	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
@@ -35,24 +31,27 @@ type networkFlags struct {
 	insecure, proxyInsecure   bool
 	hostKey                   string
 	firstByte                 time.Duration
+	sshFlags                  login.SSHFlags
 
 	// network is set by load; nil if no option was given.
 	network *pb.Network
+	ssh     *login.SSHSettings
 	netrc   login.Netrc
 	cookies *login.Cookies
 }
 
 func (f *networkFlags) add(cmd *cobra.Command) {
 	fs := cmd.Flags()
+	f.addSSH(fs)
 	fs.StringVarP(&f.proxy, "proxy", "x", "", "use the proxy at this `URL`: http://, https:// or socks5://, with an optional USER:PASSWORD@ (default: from http_proxy, https_proxy, ftp_proxy, sftp_proxy or all_proxy)")
 	fs.BoolVar(&f.proxyInsecure, "proxy-insecure", false, "do not verify the certificate of an https:// proxy; anyone on the network path can read the proxy password")
 	fs.StringVar(&f.noProxy, "no-proxy", "", "comma-separated `hosts`, domains and networks to reach without a proxy; * for all (default: from no_proxy)")
 	fs.StringVarP(&f.user, "user", "u", "", "log in as `USER:PASSWORD` (default: from the URL or ~/.netrc)")
 	fs.StringVar(&f.cookieFile, "load-cookies", "", "read cookies from this `file`, as written by curl -c or wget --save-cookies")
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
-	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server")
+	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server, or an SSH certificate for --key")
 	option.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
-	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP (default: the keys that ssh uses), or for --cert (default: the --cert file)")
+	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP, or a public key that selects a key of the agent (default: the keys that ssh uses), or for --cert (default: the --cert file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
 	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
 }
@@ -85,12 +84,10 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	if n.CaCertificates, err = option.Authorities("--cacert", f.caFile); err != nil {
 		return err
 	}
-	if f.certFile == "" && f.keyFile != "" {
-		key, err := os.ReadFile(f.keyFile)
-		if err != nil {
-			return failure.Unreadable("--key", err)
+	if ssh := f.sshSettings(a, t); f.hasSSHKey() {
+		if n.ClientKey, err = ssh.Key(f.keyFile, f.certFile); err != nil {
+			return err
 		}
-		n.ClientKey = string(key)
 	} else if n.ClientCertificate, n.ClientKey, err = option.KeyPair("--cert", f.certFile, "--key", cmp.Or(f.keyFile, f.certFile)); err != nil {
 		return err
 	}
@@ -134,23 +131,17 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 
 // askPassword asks for a password on the terminal if only a name was given.
 func (f *networkFlags) askPassword(a *cli.App) error {
-	keyboard, ok := a.Stdin.(*os.File)
-	if f.user == "" || strings.Contains(f.user, ":") || f.keyFile != "" && f.certFile == "" || !ok || !cli.IsTerminal(keyboard) {
+	if f.user == "" || strings.Contains(f.user, ":") || f.hasSSHKey() || !cli.IsTerminal(a.Stdin) {
 		return nil
 	}
-	fmt.Fprintf(a.Stderr, "Password of %s: ", terminal.Printable(f.user))
-	password, err := term.ReadPassword(int(keyboard.Fd()))
-	fmt.Fprintln(a.Stderr)
-	if err != nil {
-		return failure.Unreadable("--user", err)
-	}
-	f.user += ":" + string(password)
-	return nil
+	password, err := login.Ask(a, "Password of "+f.user)
+	f.user += ":" + password
+	return err
 }
 
 // apply adds the network options to a transfer. Credentials become a header, which is stored as a
 // secret. Those of --user take precedence over those in the URL and in the .netrc file.
-func (f *networkFlags) apply(t *pb.Transfer) {
+func (f *networkFlags) apply(t *pb.Transfer) error {
 	t.Network = f.network
 	remote := t.GetSource()
 	if t.GetDirection() == pb.Transfer_UPLOAD {
@@ -160,6 +151,7 @@ func (f *networkFlags) apply(t *pb.Transfer) {
 	remote.Url = bare
 	credentials := f.loginFor(bare, userinfo)
 	t.Headers = f.cookies.Add(login.Add(t.GetHeaders(), credentials), bare)
+	return f.applySSH(t, remote)
 }
 
 // loginFor returns NAME:PASSWORD for a URL, or "". The netrc file supplies what --user and the URL leave

@@ -40,7 +40,9 @@ func TestLoginBecomesAHeader(t *testing.T) {
 			if tc.header != "" {
 				m.Headers = []*pb.Header{{Name: "authorization", Value: tc.header}}
 			}
-			tc.flags.apply(m)
+			if err := tc.flags.apply(m); err != nil {
+				t.Fatal(err)
+			}
 			var values []string
 			for _, h := range m.GetHeaders() {
 				values = append(values, h.GetValue())

@@ -15,6 +15,11 @@ type plainFlag struct {
 	scope []condition
 }
 
+// ignoreSizeFlag belongs to syncs too.
+var ignoreSizeFlag = plainFlag{
+	"ignore-size", "accept a source that grows while it is read, such as a log; a download cannot resume", func(t *pb.Transfer) any { return &t.IgnoreSize }, nil,
+}
+
 // plainTransferFlags belong to downloads and uploads, plainDownloadFlags to downloads alone.
 var (
 	plainTransferFlags = []plainFlag{
@@ -22,6 +27,7 @@ var (
 		{"completion-group", "add the transfer to the completion group with this `ID`, which must exist and not be enabled yet", func(t *pb.Transfer) any { return &t.CompletionGroup }, nil},
 		{"while-attached", "run only while a client watches the transfer; see 'godwit transfer watch'", func(t *pb.Transfer) any { return &t.WhileAttached }, nil},
 		{"connections", "maximum number of connections (default automatic)", func(t *pb.Transfer) any { return &t.Connections }, nil},
+		ignoreSizeFlag,
 	}
 	plainDownloadFlags = []plainFlag{
 		{"remote-time", "set the file's modification time to that on the server", func(t *pb.Transfer) any { return &t.RemoteTime }, []condition{notStdout, toFile}},

@@ -134,6 +134,9 @@ A POST that the server may have processed is not sent again, even by the same co
 func (p *putCommand) run(ctx context.Context, args []string) error {
 	return p.RunWithTimeout(ctx, func(ctx context.Context) error {
 		defer p.spec.places.Connect(ctx, p.App, &p.Target)()
+		if last := len(args) - 1; last >= 0 {
+			args[last] = p.spec.network.expandHost(p.App, &p.Target, &p.spec.places, args[last])
+		}
 		all, err := p.requests(args)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/login"
 	"godwit/cmd/godwit/remotes"
 	"godwit/cmd/godwit/submit"
 	pb "godwit/protos/godwit/v1"
@@ -63,13 +64,14 @@ var flagScopes = map[string][]condition{
 	"proxy-insecure":     {notInStore},
 	"first-byte-timeout": {notInStore},
 	"cacert":             {mayUseTLS},
-	"cert":               {mayUseTLS},
+	"cert":               {{func(u use) bool { return mayUseTLS.holds(u) || u.hasSSHCertificate() }, mayUseTLS.otherwise, false}},
 	"insecure-tls":       {mayUseTLS},
 	"key":                {notInStore},
 	"host-key": {
 		{func(u use) bool { return u.uses(overSSH) || !u.uses(unverified) }, "on ftp:// and http:// URLs, whose servers are not verified", true},
-		{func(u use) bool { return u.uses(overSSH) }, "without an sftp:// URL", false},
+		withSSH,
 	},
+	"ssh-config": {withSSH}, "ssh-option": {withSSH}, "pass": {withSSH}, "pass-file": {withSSH},
 	"load-cookies": {overHTTP},
 	"save-cookies": {overHTTP},
 	"user":         {notInStore},
@@ -115,6 +117,7 @@ var (
 	toFile        = condition{holds: func(u use) bool { return !locator.SchemeOf(u.GetDestination().GetUrl()).HasBuckets() }, otherwise: "on a destination in S3"}
 	notSkipping   = condition{holds: func(u use) bool { return u.GetIfExists() != pb.ExistsPolicy_SKIP }, otherwise: "with --if-exists skip"}
 	overHTTP      = condition{holds: func(u use) bool { return u.uses(locator.Scheme.OverHTTP) }, otherwise: "without an http:// or https:// URL"}
+	withSSH       = condition{holds: func(u use) bool { return u.uses(overSSH) }, otherwise: "without an sftp:// URL"}
 	notInStore    = condition{holds: func(u use) bool { return u.uses(locator.Scheme.HasHost) }, otherwise: "on s3:// and file:// URLs; S3 is reached with the AWS settings"}
 	// An http:// URL may redirect to https, and a proxy may speak TLS.
 	mayUseTLS = condition{
@@ -162,6 +165,10 @@ func overSSH(s locator.Scheme) bool { return s.SSH }
 
 // unverified reports whether neither a certificate nor a host key identifies the server.
 func unverified(s locator.Scheme) bool { return s.HasHost() && !s.TLS && !s.SSH }
+
+func (u use) hasSSHCertificate() bool {
+	return u.uses(overSSH) && login.IsSSHCertificate(u.flags.Lookup("cert").Value.String())
+}
 
 func (u use) isOn(flag string) bool { return u.flags.Lookup(flag).Value.String() == "true" }
 

@@ -135,6 +135,7 @@ func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
 	c := &syncCommand{get: getCommand{Job: submit.Job{App: a}}}
 	f, fs := &c.get.spec, cmd.Flags()
 	f.set, f.plain = fs, &pb.Transfer{}
+	addPlainFlags(fs, f.plain, []plainFlag{ignoreSizeFlag})
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable)")
 	f.network.add(cmd)
 	f.places.AddFlags(cmd)
@@ -227,7 +228,9 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 	if t.Headers, err = option.Headers(slices.Concat(f.headers, own.headers)); err != nil {
 		return err
 	}
-	network.apply(t)
+	if err := network.apply(t); err != nil {
+		return err
+	}
 	end.Headers, end.Network = t.GetHeaders(), t.GetNetwork()
 	return nil
 }
@@ -235,6 +238,7 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 // locate returns the endpoint for an argument. Like cp, sync never takes a relative path for a web
 // address.
 func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
+	arg = c.get.expandHost(arg)
 	place, err := c.get.spec.places.Locate(arg)
 	if err != nil || place.GetRemote() != "" {
 		return place, err

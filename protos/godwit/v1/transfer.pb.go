@@ -602,7 +602,10 @@ type Transfer struct {
 	NoShare bool `protobuf:"varint,54,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	// Output only: doubts about the result that do not fail the transfer, such as
 	// source.web_page.
-	Warnings      []*Error `protobuf:"bytes,55,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []*Error `protobuf:"bytes,55,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Accepts a source that is appended to while it is read. The result has at least what the source
+	// had at the start. A source on a server is read in one request, which cannot resume.
+	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1043,6 +1046,13 @@ func (x *Transfer) GetWarnings() []*Error {
 	return nil
 }
 
+func (x *Transfer) GetIgnoreSize() bool {
+	if x != nil {
+		return x.IgnoreSize
+	}
+	return false
+}
+
 // Network says how the server is reached.
 type Network struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1059,7 +1069,7 @@ type Network struct {
 	// PEM certificates that are trusted besides those of the node's system.
 	CaCertificates string `protobuf:"bytes,5,opt,name=ca_certificates,json=caCertificates,proto3" json:"ca_certificates,omitempty"`
 	// In PEM, for a server that asks for a certificate. A key alone is for an SFTP
-	// server.
+	// server; it has no passphrase, and a line with its SSH certificate may follow.
 	ClientCertificate string `protobuf:"bytes,6,opt,name=client_certificate,json=clientCertificate,proto3" json:"client_certificate,omitempty"`
 	ClientKey         string `protobuf:"bytes,7,opt,name=client_key,json=clientKey,proto3" json:"client_key,omitempty"`
 	// Accepts any certificate of the server, but not of a proxy: whoever is in between can
@@ -1076,6 +1086,9 @@ type Network struct {
 	// Accepts any certificate of an https:// proxy that this message names. The proxy of
 	// the node's configuration is always verified.
 	ProxyInsecure bool `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
+	// Settings for SFTP servers in the format of ssh_config, such as "ProxyJump HOST" or
+	// "Ciphers +aes128-cbc". A service refuses settings that name files. See docs/ftp.md.
+	SshConfig     string `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1199,6 +1212,13 @@ func (x *Network) GetProxyInsecure() bool {
 		return x.ProxyInsecure
 	}
 	return false
+}
+
+func (x *Network) GetSshConfig() string {
+	if x != nil {
+		return x.SshConfig
+	}
+	return ""
 }
 
 // Upload says how an upload is sent, and what is known of its server.
@@ -4781,7 +4801,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xea\x17\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8b\x18\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4854,7 +4874,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"start_time\x184 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12%\n" +
 	"\x0ewhile_attached\x185 \x01(\bR\rwhileAttached\x12\x19\n" +
 	"\bno_share\x186 \x01(\bR\anoShare\x12,\n" +
-	"\bwarnings\x187 \x03(\v2\x10.godwit.v1.ErrorR\bwarnings\x1a9\n" +
+	"\bwarnings\x187 \x03(\v2\x10.godwit.v1.ErrorR\bwarnings\x12\x1f\n" +
+	"\vignore_size\x18F \x01(\bR\n" +
+	"ignoreSize\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
@@ -4885,7 +4907,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\rSYSTEM_POLICY\x10\x05B\n" +
 	"\n" +
 	"\b_retriesB\x10\n" +
-	"\x0e_expected_size\"\xdb\x03\n" +
+	"\x0e_expected_size\"\xfa\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -4904,7 +4926,9 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\x9a\x05\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1d\n" +
+	"\n" +
+	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\x9a\x05\n" +
 	"\x06Upload\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12#\n" +
 	"\x04form\x18\x02 \x01(\v2\x0f.godwit.v1.FormR\x04form\x12'\n" +

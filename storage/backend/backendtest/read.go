@@ -4,13 +4,17 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/remote"
 )
 
 // cutCases is the number of reads and of writes that are cut.
@@ -130,6 +134,49 @@ func (p Place) testChanged(t *testing.T) {
 			t.Errorf("%s: %d bytes, %v", name, len(got), err)
 		}
 	}
+}
+
+// testGrowing appends to a file between the first and the last read of its body.
+func (p Place) testGrowing(t *testing.T) {
+	const name, size = "growing", 600_000
+	want := noise(6, size+1000)
+	p.Files.Put(t, name, want[:size], longAgo)
+	req := p.at(name).Request()
+	req.Whole, req.Growing = true, true
+	r, err := p.Backend.Open(t.Context(), req)
+	must(t, err)
+	defer func() { _ = r.Body.Close() }()
+	file, err := os.OpenFile(filepath.Join(string(p.Files.(Folder)), name), os.O_WRONLY|os.O_APPEND, 0)
+	must(t, err)
+	_, err = file.Write(want[size:])
+	must(t, errors.Join(err, file.Close()))
+	if got, err := io.ReadAll(r.Body); err != nil || len(got) < size || !bytes.HasPrefix(want, got) {
+		t.Errorf("got %d bytes, %v; want the first %d or more", len(got), err, size)
+	}
+}
+
+// testRefusedLogin checks that a wrong password does not reach the server again for other files, and
+// does not hold up the right password.
+func (p Place) testRefusedLogin(t *testing.T) {
+	user, password, _ := remote.Login(p.Root.Headers)
+	if password == "" {
+		t.Skip("the server needs no password")
+	}
+	p.Files.Put(t, "login/first", nil, longAgo)
+	wrong := p
+	wrong.Root.Headers = Login(user, password+"?")
+	_, _, err := p.read(t, wrong.at("login/first").Request())
+	refusal := coded(t, err)
+	if refusal.Code != errcode.Login && refusal.Status != http.StatusUnauthorized {
+		t.Fatalf("got %v, want a refused login", err)
+	}
+	p.Relay.CutAfter(0) // a request would end with another error
+	_, _, err = p.read(t, wrong.at("login/second").Request())
+	p.Relay.CutAfter(-1)
+	if e := coded(t, err); e.Code != refusal.Code || e.Message != refusal.Message {
+		t.Errorf("the second file: got %v, want %v", err, refusal)
+	}
+	p.stat(t, "login/first")
 }
 
 // testCutReads cuts the connections after any number of bytes. A read may overcome that or fail, but

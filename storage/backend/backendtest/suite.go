@@ -56,8 +56,12 @@ func Run(t *testing.T, p Place) {
 	if !p.NoVersions {
 		t.Run("Changed", p.testChanged)
 	}
+	if _, local := p.Files.(Folder); local && !p.Commits {
+		t.Run("Growing", p.testGrowing)
+	}
 	if p.Relay != nil {
 		t.Run("CutReads", p.testCutReads)
+		t.Run("RefusedLogin", p.testRefusedLogin)
 	}
 	if _, ok := p.Backend.(backend.Lister); ok && !p.NoListing {
 		t.Run("Lister", p.testLister)

@@ -41,7 +41,7 @@ func (f File) ReadsToEnd(r *backend.Response) bool {
 // file only after the server has confirmed the end and the file is known to be unchanged. Deliver
 // may correct the size in the response. It closes the stream if it fails.
 func (f File) Deliver(ctx context.Context, t *network.Transport, host string, req backend.Request, r *backend.Response, s FileStream) *errcode.Error {
-	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length}
+	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length, growing: req.Growing}
 	small := r.Offset == 0 && f.Small() && f.ReadsToEnd(r) && !req.DescribesOnly()
 	length := r.Length
 	r.ReportedSize = f.Size
@@ -90,6 +90,8 @@ type fileBody struct {
 	// at is the next byte. End is the end of the range, or content.UnknownSize if the file is read
 	// to its end whatever its size.
 	at, end int64
+	// growing accepts a file that is appended to.
+	growing bool
 }
 
 // Read implements io.Reader.
@@ -146,6 +148,9 @@ func (b *fileBody) checkUnchanged() error {
 	now, err := b.Stat()
 	if err != nil || now == UnknownFile {
 		return err
+	}
+	if b.growing && now.Size >= b.file.Size {
+		return nil
 	}
 	if b.file.Size >= 0 && now.Size != b.file.Size || !b.file.Modified.IsZero() && !now.Modified.Equal(b.file.Modified) {
 		return errcode.Errorf(errcode.SourceChanged, "the file changed while it was read")

@@ -52,13 +52,16 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 
 // connect connects to a server and logs in. An ftps URL does not say when TLS begins: at once,
 // unless the port is that of ftp or the server greets first.
-func (c *Client) connect(ctx context.Context, to account) (*conn, error) {
-	explicit := strings.HasSuffix(to.address, ":"+explicitPort)
-	on, err := c.connectBy(ctx, to, explicit)
-	var greeting tls.RecordHeaderError
-	if !explicit && errors.As(err, &greeting) {
-		return c.connectBy(ctx, to, true)
-	}
+func (c *Client) connect(ctx context.Context, to account) (on *conn, err error) {
+	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
+		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
+		on, err = c.connectBy(ctx, to, explicit)
+		var greeting tls.RecordHeaderError
+		if !explicit && errors.As(err, &greeting) {
+			on, err = c.connectBy(ctx, to, true)
+		}
+		return err
+	})
 	return on, err
 }
 

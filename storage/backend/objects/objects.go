@@ -69,7 +69,7 @@ func (b Backend) Open(ctx context.Context, req backend.Request) (*backend.Respon
 		_ = stream.Close()
 		return nil, errChanged()
 	}
-	r.Body = &body{ReadCloser: stream, info: info, left: r.Length}
+	r.Body = &body{ReadCloser: stream, info: info, left: r.Length, growing: req.Growing}
 	return r, nil
 }
 
@@ -141,6 +141,8 @@ type body struct {
 	io.ReadCloser
 	info storage.ObjectInfo
 	left int64
+	// growing accepts a file that is appended to.
+	growing bool
 }
 
 // Read implements io.Reader.
@@ -167,5 +169,8 @@ func (b *body) changed() bool {
 		return false
 	}
 	now, err := file.Stat()
+	if err == nil && b.growing {
+		return now.Size() < b.info.Size
+	}
 	return err == nil && (now.Size() != b.info.Size || !now.ModTime().Equal(b.info.ModTime))
 }

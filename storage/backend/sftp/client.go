@@ -44,6 +44,9 @@ type Config struct {
 	User  string
 	Keys  []string
 	Agent string
+	// Personal means that requests come from the user of this process, so that their SSH configuration
+	// may name files.
+	Personal bool
 }
 
 // Client opens files on SFTP servers. It is safe for concurrent use and keeps
@@ -60,6 +63,8 @@ type Client struct {
 	turns map[string]chan struct{}
 	// inOrder are the accounts whose uploads have failed with several streams.
 	inOrder map[account]bool
+	// pinnedTypes are the types of the host keys that have matched a fingerprint.
+	pinnedTypes map[string]string
 	// retained are the open files that wait for their next range.
 	retained map[download][]*handle
 }

@@ -3,11 +3,15 @@ package sftp
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/url"
+	"slices"
 
 	"golang.org/x/crypto/ssh"
 
+	"godwit/internal/network"
+	"godwit/internal/network/sshconfig"
 	"godwit/panics"
 	"godwit/storage/backend"
 	"godwit/transfer/errcode"
@@ -16,51 +20,166 @@ import (
 
 // account is what requests must have in common to share connections.
 type account struct {
-	// address has a port.
-	address        string
+	// host, port and user are those of the request. The SSH configuration in network may complete them.
+	host, port     string
 	user, password string
 	network        remote.Network
 }
 
 func (c *Client) accountFor(req backend.Request, u *url.URL) account {
-	to := account{address: u.Host, network: req.Network, user: c.config.User}
-	if u.Port() == "" {
-		to.address = net.JoinHostPort(u.Hostname(), "22")
-	}
+	to := account{host: u.Hostname(), port: u.Port(), network: req.Network}
 	if name, password, ok := c.transport.Login(cmp.Or(req.Home, req.URL), req.Headers, u); ok && name != "" {
 		to.user, to.password = name, password
 	}
 	return to
 }
 
-// connect connects to a server and logs in.
-func (c *Client) connect(ctx context.Context, to account) (*ssh.Client, error) {
-	if to.user == "" {
-		return nil, errcode.Errorf(errcode.Login, "SFTP needs a user name: sftp://NAME@HOST/PATH")
+// connection is a connection to a server, with the connections to its jump hosts.
+type connection struct {
+	*ssh.Client
+	// via is the previous jump host, or nil.
+	via *connection
+}
+
+// Close closes all connections, from the outermost on, so that none waits for a response.
+func (c *connection) Close() error {
+	if c == nil {
+		return nil
 	}
-	config := &ssh.ClientConfig{User: to.user, HostKeyAlgorithms: keyTypes, HostKeyCallback: pinned(to.network.HostKey)}
-	if to.network.HostKey == "" {
-		var err error
-		if config.HostKeyCallback, config.HostKeyAlgorithms, err = known(c.config.KnownHosts, to.address); err != nil {
-			return nil, err
+	_ = c.via.Close()
+	return c.Client.Close()
+}
+
+// hop is one server on the way to an account.
+type hop struct {
+	sshconfig.Host
+	account account
+	// jump marks a jump host, which never gets the password.
+	jump bool
+}
+
+// connect connects to a server and logs in.
+func (c *Client) connect(ctx context.Context, to account) (conn *connection, err error) {
+	hops, err := c.route(to)
+	if err != nil {
+		return nil, err
+	}
+	err = c.transport.Logins.Connect(ctx, to, func() error {
+		for _, h := range hops {
+			client, err := c.connectHop(ctx, h, conn)
+			if err != nil {
+				_ = conn.Close()
+				return h.describe(ctx, err)
+			}
+			conn = &connection{Client: client, via: conn}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+// route returns the jump hosts of an account and its server.
+func (c *Client) route(to account) (hops []hop, err error) {
+	config, err := sshconfig.Parse(to.network.SSHConfig)
+	var route sshconfig.Route
+	if err == nil {
+		route, err = config.Route(sshconfig.Host{Name: to.host, Port: to.port, User: to.user})
+	}
+	if err != nil {
+		return nil, errcode.Errorf(errcode.Network, "the SSH configuration cannot be used: %v", err)
+	}
+	last := len(route.Hosts) - 1
+	for i, host := range route.Hosts {
+		if host.NamesFiles() && !c.config.Personal {
+			return nil, errcode.Errorf(errcode.Network, "on a service the SSH configuration must not name files; use --key and --host-key")
+		}
+		if host.User = cmp.Or(host.User, c.config.User, route.Hosts[last].User); host.User == "" {
+			return nil, errcode.Errorf(errcode.Login, "SFTP needs a user name: sftp://NAME@HOST/PATH")
+		}
+		hops = append(hops, hop{Host: host, account: to, jump: i < last})
+	}
+	return hops, nil
+}
+
+// describe gives an error its code, and names the jump host that it concerns.
+func (h *hop) describe(ctx context.Context, err error) error {
+	if panics.From(err) != nil {
+		return err
+	}
+	e := network.Describe(ctx, err, h.Address())
+	if h.jump {
+		e.Message = "jump host " + h.Address() + ": " + e.Message
+	}
+	return e
+}
+
+// connectHop connects to one server, through a jump host unless via is nil.
+func (c *Client) connectHop(ctx context.Context, h hop, via *connection) (*ssh.Client, error) {
+	ctx, cancel := context.WithCancel(ctx) // ends the use of the agent
+	defer cancel()
+	config, err := h.algorithms()
+	if err != nil {
+		return nil, err
+	}
+	verifier, err := c.newVerifier(h, config.HostKeyAlgorithms)
+	if err != nil {
+		return nil, err
+	}
+	login, err := c.newLogin(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	config.User, config.Auth, config.HostKeyCallback = h.User, login.methods(), verifier.verify
+	for {
+		config.HostKeyAlgorithms = slices.Clone(verifier.algorithms)
+		client, err := c.handshake(ctx, h, via, config)
+		if err == nil {
+			return client, nil
+		}
+		if again, err := verifier.explain(err); !again {
+			return nil, login.explain(explainAlgorithms(err))
 		}
 	}
-	methods, done, err := c.methods(ctx, to)
+}
+
+func (c *Client) handshake(ctx context.Context, h hop, via *connection, config *ssh.ClientConfig) (*ssh.Client, error) {
+	wire, err := c.dial(ctx, h, via)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
-	config.Auth = methods
-	wire, err := c.transport.Dial(ctx, to.network, to.address)
-	if err != nil {
-		return nil, err
+	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() {
+		_ = via.Close()
+		_ = wire.Close()
+	}))
+	secured, channels, requests, err := ssh.NewClientConn(wire, h.Address(), config)
+	if !stop() && err == nil {
+		err = ctx.Err()
 	}
-	stop := context.AfterFunc(ctx, panics.Guard(ctx, func() { _ = wire.Close() }))
-	defer stop()
-	secured, channels, requests, err := ssh.NewClientConn(wire, to.address, config)
 	if err != nil {
 		_ = wire.Close()
-		return nil, unauthorized(err, to)
+		return nil, err
 	}
 	return ssh.NewClient(secured, channels, requests), nil
+}
+
+func (c *Client) dial(ctx context.Context, h hop, via *connection) (net.Conn, error) {
+	address, err := c.transport.Admit(h.Address(), via != nil)
+	if err != nil {
+		return nil, err
+	}
+	if via == nil {
+		return c.transport.Dial(ctx, h.account.network, address)
+	}
+	wire, err := via.DialContext(ctx, "tcp", address)
+	if refusal, ok := errors.AsType[*ssh.OpenChannelError](err); ok {
+		code := errcode.Connect
+		if refusal.Reason == ssh.Prohibited || refusal.Reason == ssh.UnknownChannelType {
+			code = errcode.Status
+		}
+		return nil, errcode.Errorf(code, "the jump host does not connect to %s: %s, %.200q", address, refusal.Reason, refusal.Message)
+	}
+	return wire, err
 }

@@ -3,97 +3,140 @@ package sftp
 import (
 	"errors"
 	"net"
-	"os"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
-	"golang.org/x/crypto/ssh/knownhosts"
 
 	"godwit/transfer/errcode"
 )
 
-// keyTypes are the algorithms of host keys, the one first whose fingerprint OpenSSH shows.
-var keyTypes = []string{
-	ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256,
+// maxPinnedTypes is the limit for the servers whose pinned type of key is remembered.
+const maxPinnedTypes = 1024
+
+// verifier checks the host key of one server: against the fingerprints of the request if it has some,
+// and against the files of known hosts otherwise. Either is enough for a jump host.
+type verifier struct {
+	client *Client
+	hop    hop
+	// known is nil if only the fingerprints count.
+	known *knownHosts
+	// algorithms are those to offer in the next handshake.
+	algorithms []string
+	// refused are the keys that have none of the fingerprints, and reason is the error for the first.
+	refused []ssh.PublicKey
+	reason  error
 }
 
-// pinned accepts the keys with one of some fingerprints, separated by commas.
-func pinned(fingerprints string) ssh.HostKeyCallback {
-	return func(_ string, _ net.Addr, key ssh.PublicKey) error {
-		shown := ssh.FingerprintSHA256(key)
-		for want := range strings.SplitSeq(fingerprints, ",") {
-			if strings.TrimRight(strings.TrimSpace(want), "=") == shown {
-				return nil
+// errNotPinned ends a handshake in which the server has shown a key without a pinned fingerprint.
+var errNotPinned = errors.New("the host key is not pinned")
+
+func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error) {
+	v = &verifier{client: c, hop: h}
+	var preferred []string
+	if v.pins() == "" || h.jump {
+		if v.known, err = readKnownHosts(union(h.KnownHostsFiles, c.config.KnownHosts), h); err != nil {
+			return nil, err
+		}
+		preferred = v.known.types
+	}
+	c.mu.Lock()
+	if keyType, ok := c.pinnedTypes[v.server()]; ok {
+		preferred = []string{keyType}
+	}
+	c.mu.Unlock()
+	// A server may have keys that are not known, and shows the first that is offered.
+	var certificates, first, others []string
+	for _, algorithm := range algorithms {
+		switch {
+		case strings.Contains(algorithm, "-cert-"):
+			if v.known != nil && v.known.hasAuthority {
+				certificates = append(certificates, algorithm)
 			}
-		}
-		return errcode.Errorf(errcode.HostKey, "the server's %s host key has another fingerprint than the one given: %s", key.Type(), shown)
-	}
-}
-
-// known accepts the keys in files of known hosts. It also says which algorithms to ask a
-// server at an address for: it may have keys that the files do not know.
-func known(files []string, address string) (ssh.HostKeyCallback, []string, error) {
-	var present []string
-	for _, name := range files {
-		if _, err := os.Stat(name); err == nil {
-			present = append(present, name)
+		case slices.Contains(preferred, keyTypeOf(algorithm)):
+			first = append(first, algorithm)
+		default:
+			others = append(others, algorithm)
 		}
 	}
-	check, err := knownhosts.New(present...)
-	if err != nil {
-		return nil, nil, errcode.Errorf(errcode.HostKey, "the file of known hosts cannot be used: %v", err)
+	if v.algorithms = slices.Concat(certificates, first, others); len(v.algorithms) == 0 {
+		v.algorithms = algorithms
 	}
-	preferred := slices.Clone(keyTypes)
-	var unknown *knownhosts.KeyError
-	if errors.As(check(address, nowhere, noKey{}), &unknown) && len(unknown.Want) > 0 {
-		slices.SortStableFunc(preferred, func(a, b string) int { return rank(unknown.Want, a) - rank(unknown.Want, b) })
-	}
-	return func(host string, remote net.Addr, key ssh.PublicKey) error {
-		return explained(check(host, remote, key), host, key, files)
-	}, preferred, nil
+	return v, nil
 }
 
-// rank is 0 for an algorithm of a known key, else 1.
-func rank(keys []knownhosts.KnownKey, algorithm string) int {
-	for _, k := range keys {
-		if t := k.Key.Type(); t == algorithm || t == ssh.KeyAlgoRSA && strings.HasPrefix(algorithm, "rsa-") {
-			return 0
+func (v *verifier) pins() string   { return v.hop.account.network.HostKey }
+func (v *verifier) server() string { return v.hop.Address() + " " + v.pins() }
+
+// keyTypeOf returns the type of the key that signs with an algorithm, with or without a certificate.
+func keyTypeOf(algorithm string) string {
+	if algorithm = strings.TrimSuffix(algorithm, "-cert-v01@openssh.com"); strings.HasPrefix(algorithm, "rsa-") {
+		return ssh.KeyAlgoRSA
+	}
+	return algorithm
+}
+
+// plainKey returns the key in a certificate, and any other key as it is.
+func plainKey(key ssh.PublicKey) ssh.PublicKey {
+	if certificate, ok := key.(*ssh.Certificate); ok {
+		return certificate.Key
+	}
+	return key
+}
+
+// verify is an [ssh.HostKeyCallback].
+func (v *verifier) verify(_ string, _ net.Addr, key ssh.PublicKey) error {
+	if v.pins() == "" {
+		return v.known.verify(key)
+	}
+	plain := plainKey(key)
+	for pin := range strings.SplitSeq(v.pins(), ",") {
+		if strings.TrimRight(strings.TrimSpace(pin), "=") == ssh.FingerprintSHA256(plain) {
+			v.client.rememberPinnedType(v.server(), plain.Type())
+			return nil
 		}
 	}
-	return 1
+	if v.known != nil {
+		err := v.known.verify(key)
+		if err == nil {
+			return nil
+		}
+		if v.reason == nil {
+			v.reason = err
+		}
+	}
+	v.refused = append(v.refused, plain)
+	return errNotPinned
 }
 
-// explained says what to do about a key that is not accepted.
-func explained(err error, host string, key ssh.PublicKey, files []string) error {
-	var refused *knownhosts.KeyError
-	var revoked *knownhosts.RevokedError
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &revoked):
-		return errcode.Errorf(errcode.HostKey, "the server's host key is marked as revoked")
-	case errors.As(err, &refused) && len(refused.Want) > 0:
-		k := refused.Want[0]
-		return errcode.Errorf(errcode.HostKey,
-			"the server's host key %s is not the one in %s, line %d: it was replaced, or somebody else answers. If its operator confirms the new one, remove that line",
-			ssh.FingerprintSHA256(key), k.Filename, k.Line)
+func (c *Client) rememberPinnedType(server, keyType string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pinnedTypes == nil || len(c.pinnedTypes) >= maxPinnedTypes {
+		c.pinnedTypes = map[string]string{}
 	}
-	where := "a file of known hosts"
-	if len(files) > 0 {
-		where = files[0]
-	}
-	return errcode.Errorf(errcode.HostKey,
-		"the server's host key is not known. If its operator confirms the fingerprint %s, give --host-key %[1]s, or add this line to %s: %s",
-		ssh.FingerprintSHA256(key), where, knownhosts.Line([]string{host}, key))
+	c.pinnedTypes[server] = keyType
 }
 
-// noKey is no host's.
-type noKey struct{}
-
-func (noKey) Type() string                        { return "none" }
-func (noKey) Marshal() []byte                     { return nil }
-func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
-
-// nowhere is an address that no line names.
-var nowhere = &net.TCPAddr{IP: net.IPv4zero}
+// explain reports whether a failed handshake is to be repeated, and returns its error otherwise. A
+// fingerprint does not tell the type of its key, so the server is asked for each type in turn.
+func (v *verifier) explain(err error) (again bool, _ error) {
+	_, exhausted := errors.AsType[*ssh.AlgorithmNegotiationError](err)
+	if errors.Is(err, errNotPinned) {
+		before, last := len(v.algorithms), v.refused[len(v.refused)-1].Type()
+		v.algorithms = slices.DeleteFunc(v.algorithms, func(algorithm string) bool { return keyTypeOf(algorithm) == last })
+		if 0 < len(v.algorithms) && len(v.algorithms) < before {
+			return true, nil
+		}
+	} else if !exhausted || len(v.refused) == 0 {
+		return false, err
+	}
+	if v.reason != nil {
+		return false, v.reason
+	}
+	var shown []string
+	for _, key := range v.refused {
+		shown = append(shown, key.Type()+" "+ssh.FingerprintSHA256(key))
+	}
+	return false, errcode.Errorf(errcode.HostKey, "each host key of the server has another fingerprint than the one given: %s", strings.Join(shown, ", "))
+}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"golang.org/x/crypto/cryptobyte"
-	"golang.org/x/crypto/ssh"
 
 	"godwit/internal/network"
 	"godwit/panics"
@@ -59,7 +58,7 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 // dirReader reads folders with its own requests. ReadDir of the library keeps a whole folder in
 // memory, shortens names with slashes, and can take a lost connection for the end of the folder.
 type dirReader struct {
-	client    *ssh.Client
+	client    *connection
 	requests  io.Writer
 	responses io.Reader
 	patience  time.Duration

@@ -3,86 +3,109 @@ package sftp
 import (
 	"context"
 	"errors"
-	"net"
-	"os"
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/crypto/ssh"
-	"golang.org/x/crypto/ssh/agent"
 
 	"godwit/transfer/errcode"
 )
 
-// methods are the ways to log in: with the password if there is one, and with the key of
-// the request or else those of the agent and in files. Done ends the use of the agent.
-func (c *Client) methods(ctx context.Context, to account) (methods []ssh.AuthMethod, done func(), err error) {
-	done = func() {}
-	if to.password != "" {
-		methods = append(methods, ssh.Password(to.password), ssh.KeyboardInteractive(
-			func(_, _ string, questions []string, _ []bool) ([]string, error) {
-				answers := make([]string, len(questions))
-				for i := range answers {
-					answers[i] = to.password
-				}
-				return answers, nil
-			}))
-	}
-	if to.network.Key != "" {
-		signer, err := ssh.ParsePrivateKey([]byte(to.network.Key))
-		if err != nil {
-			return nil, done, unusableKey(err)
-		}
-		return append(methods, ssh.PublicKeys(signer)), done, nil
-	}
-	var signers []ssh.Signer
-	if c.config.Agent != "" {
-		var d net.Dialer
-		if socket, err := d.DialContext(ctx, "unix", c.config.Agent); err == nil {
-			done = func() { _ = socket.Close() }
-			// One that does not answer has no keys.
-			signers, _ = agent.NewClient(socket).Signers()
-		}
-	}
-	for _, name := range c.config.Keys {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			continue
-		}
-		// One with a passphrase is of use through the agent only.
-		if signer, err := ssh.ParsePrivateKey(text); err == nil {
-			signers = append(signers, signer)
-		}
-	}
-	if len(signers) > 0 {
-		methods = append(methods, ssh.PublicKeys(signers...))
-	}
-	return methods, done, nil
+// login offers a password and keys to one server, and records what the server has asked for.
+type login struct {
+	user, password string
+	keys           *keyring
+	// tried are the methods that were used, and answered the questions that got the password.
+	tried, answered []string
 }
 
-func unusableKey(err error) error {
-	var locked *ssh.PassphraseMissingError
-	if errors.As(err, &locked) {
-		return errcode.Errorf(errcode.Network, "the private key has a passphrase; add it to ssh-agent and leave --key out, or use a key without one")
+// errAskedAgain ends a keyboard-interactive login whose server has refused the password.
+var errAskedAgain = errors.New("the server asks for the password again")
+
+func (c *Client) newLogin(ctx context.Context, h hop) (l *login, err error) {
+	l = &login{user: h.User}
+	if !h.jump {
+		l.password = h.account.password
 	}
-	return errcode.Errorf(errcode.Network, "the private key is in no form that SSH knows")
+	l.keys, err = c.findKeys(ctx, h)
+	return l, err
 }
 
-// unauthorized says why there is no connection after all.
-func unauthorized(err error, to account) error {
-	var e *errcode.Error
-	var none *ssh.AlgorithmNegotiationError
-	switch {
-	case errors.As(err, &e):
+// methods returns the ways to log in, the password first.
+func (l *login) methods() (methods []ssh.AuthMethod) {
+	if l.password != "" {
+		methods = append(methods, ssh.PasswordCallback(func() (string, error) {
+			l.try("the password")
+			return l.password, nil
+		}), ssh.KeyboardInteractive(l.answer))
+	}
+	if n := len(l.keys.signers); n > 0 {
+		methods = append(methods, ssh.PublicKeysCallback(func() ([]ssh.Signer, error) {
+			if n == 1 {
+				l.try("1 key")
+			} else {
+				l.try(fmt.Sprintf("%d keys", n))
+			}
+			return l.keys.signers, nil
+		}))
+	}
+	return methods
+}
+
+func (l *login) try(method string) { l.tried = union(l.tried, []string{method}) }
+
+// answer is an [ssh.KeyboardInteractiveChallenge].
+func (l *login) answer(_, _ string, questions []string, _ []bool) (answers []string, err error) {
+	for _, question := range questions {
+		if slices.Contains(l.answered, question) {
+			return nil, errAskedAgain
+		}
+		l.try("the password")
+		answers = append(answers, l.password)
+	}
+	l.answered = append(l.answered, questions...)
+	return answers, nil
+}
+
+// The library has no types for these errors. A server that is busy or stopping disconnects too.
+var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) {
+	return regexp.MustCompile(`ssh: disconnect, reason \d+: (.*)`),
+		regexp.MustCompile(`(?i)reason 12:|connections|sessions|clients|users|maximum number|time.?out|timed out|try again|later|busy|shut`)
+})
+
+// explain describes a refused login, and returns any other error as it is.
+func (l *login) explain(err error) error {
+	if e, ok := errors.AsType[*errcode.Error](err); ok {
 		return e
-	case errors.As(err, &none):
-		return &errcode.Error{Code: errcode.TLSHandshake, Message: "the server offers only algorithms that are not safe any more"}
-	case strings.Contains(err.Error(), "unable to authenticate"): // it has no type
-		tried := "no password and no key was there to try"
-		if _, list, found := strings.Cut(err.Error(), "attempted methods ["); found && list != "none]" {
-			methods, _, _ := strings.Cut(list, "]")
-			tried = "tried were: " + strings.TrimPrefix(methods, "none ")
-		}
-		return errcode.Errorf(errcode.Login, "the server does not let %s in; %s", to.user, tried)
 	}
-	return err
+	var details []string
+	if len(l.tried) > 0 {
+		details = append(details, "it has refused "+strings.Join(l.tried, " and "))
+	}
+	disconnect, temporary := disconnects()
+	text := err.Error()
+	switch said := disconnect.FindStringSubmatch(text); {
+	case said != nil && (len(l.tried) == 0 || temporary.MatchString(text)):
+		return errcode.Errorf(errcode.StatusRetry, "the server has closed the connection: %.200s", said[1])
+	case said != nil && len(l.keys.signers) > 1:
+		details = []string{fmt.Sprintf("it has closed the connection with %.200s, perhaps before all %d keys were offered; "+
+			"name the key with --key KEY or --key KEY.pub, or with IdentityFile in ~/.ssh/config", said[1], len(l.keys.signers))}
+	case said != nil:
+		details = append(details, fmt.Sprintf("it has closed the connection with %.200s", said[1]))
+	case strings.Contains(text, "agent: "):
+		details = []string{"the agent does not sign with the key that the server accepts"}
+	case !strings.Contains(text, "unable to authenticate") && !errors.Is(err, errAskedAgain):
+		return err
+	case len(l.tried) > 0:
+	case l.password != "":
+		details = append(details, "it accepts no password, and there is no key that it could accept")
+	case len(l.keys.signers) > 0:
+		details = append(details, "it accepts no keys, and no password was given")
+	default:
+		details = append(details, "there is no password and no key to try")
+	}
+	return errcode.Errorf(errcode.Login, "the server does not let %s in; %s", l.user, strings.Join(append(details, l.keys.notes...), "; "))
 }

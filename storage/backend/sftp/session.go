@@ -36,7 +36,7 @@ const (
 // link is a connection to a server.
 type link struct {
 	account account
-	client  *ssh.Client
+	client  *connection
 	// sessions are those open or being opened. Full: there can be no more.
 	sessions int
 	full     bool
@@ -60,7 +60,7 @@ type session struct {
 
 // isOpenSSH reports whether a server is OpenSSH 8.6 or later with its own SFTP server. Other servers
 // offer some of its extensions, and sshd can run another program for SFTP.
-func isOpenSSH(conn *ssh.Client, s *sftp.Client) bool {
+func isOpenSSH(conn *connection, s *sftp.Client) bool {
 	_, limits := s.HasExtension("limits@openssh.com")
 	_, lsetstat := s.HasExtension("lsetstat@openssh.com")
 	return limits && lsetstat && bytes.HasPrefix(conn.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
@@ -81,7 +81,7 @@ func (c *Client) session(ctx context.Context, to account) (s *session, kept bool
 		return s, kept, nil
 	}
 	// Few connections are made at a time: they have room for others who wait for theirs.
-	turn := c.turn(to.address)
+	turn := c.turn(net.JoinHostPort(to.host, to.port))
 	select {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()

@@ -15,6 +15,9 @@ import (
 
 // Sender makes the requests of uploads. It is safe for concurrent use.
 type Sender struct {
+	// OneLogin means that a refused password counts for all folders of a server.
+	OneLogin bool
+
 	routes *network.Routes
 	config network.Config
 }
@@ -62,6 +65,24 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 	if e != nil {
 		return nil, &Failure{Err: SendError(e, home)}
 	}
+	if !location.SameOrigin(home, first) {
+		return c.follow(ctx, d, m, home, first)
+	}
+	attempt, e := c.routes.Logins.Request(ctx, m.Method, first, d.Headers, d.Network, c.OneLogin)
+	if e != nil {
+		return nil, &Failure{Err: SendError(e, first)}
+	}
+	defer attempt.End()
+	r, f := c.follow(ctx, d, m, home, first)
+	if f == nil && location.SameOrigin(home, r.URL) {
+		attempt.Responded(r.Status, func() *errcode.Error { return r.Refused().Err })
+	}
+	return r, f
+}
+
+// follow makes a request along its redirects.
+func (c *Sender) follow(ctx context.Context, d *Upload, m Message, home, first *url.URL) (*Reply, *Failure) {
+	var e *errcode.Error
 	sent, target := false, first
 	for redirects := 0; ; redirects++ {
 		var auth network.Auth

@@ -26,6 +26,8 @@ import (
 type Client struct {
 	// StreamWriter speaks the upload protocols.
 	backend.StreamWriter
+	// OneLogin means that a refused password counts for all folders of a server.
+	OneLogin bool
 	// FTP opens the files that redirects to ftp:// and ftps:// lead to. If it is nil, they are refused.
 	FTP backend.Backend
 	// Cookies has the cookies that each chain of redirects begins with; nil for none.
@@ -63,7 +65,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 		return nil, e
 	}
 	first.observe, first.cookies = observe, c.Cookies.ForChain()
-	r, e := c.follow(ctx, &req, first)
+	r, e := c.followOnce(ctx, &req, first)
 	if e != nil && refusesOpenRange(&req, e) {
 		if r := c.openBounded(ctx, req, first); r != nil {
 			return r, nil
@@ -81,6 +83,25 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 		return nil, e
 	}
 	return r, nil
+}
+
+// followOnce is follow that does not repeat a password which the server has just refused.
+func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop) (*backend.Response, *errcode.Error) {
+	if !first.trusted {
+		return c.follow(ctx, req, first)
+	}
+	attempt, e := c.routes.Logins.Request(ctx, req.Method, first.url, req.Headers, req.Network, c.OneLogin)
+	if e != nil {
+		return nil, e
+	}
+	defer attempt.End()
+	r, e := c.follow(ctx, req, first)
+	if e == nil {
+		attempt.Responded(http.StatusOK, nil)
+	} else if e.Subject == first.url.Host {
+		attempt.Responded(e.Status, func() *errcode.Error { return e })
+	}
+	return r, e
 }
 
 // begin checks a request and makes its first hop. Only GET has ranges (RFC 9110,

@@ -34,7 +34,9 @@ var (
 
 // New returns a Client that reaches servers by these routes.
 func New(routes *network.Routes) *Client {
-	return &Client{web: web.New(routes), sender: upload.NewSender(routes)}
+	c := &Client{web: web.New(routes), sender: upload.NewSender(routes)}
+	c.web.OneLogin, c.sender.OneLogin = true, true
+	return c
 }
 
 // Close closes the idle connections.

@@ -111,8 +111,12 @@ func TestSuite(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
 			relay := backendtest.NewRelay(t, start(t, folder))
+			at := root(relay.Addr)
+			if name == "Apache" {
+				at.Headers = nil // it asks for no login
+			}
 			backendtest.Run(t, backendtest.Place{
-				Backend: newClient(t), Root: root(relay.Addr), Files: sharedFolder{backendtest.Folder(folder)}, Relay: relay,
+				Backend: newClient(t), Root: at, Files: sharedFolder{backendtest.Folder(folder)}, Relay: relay,
 			})
 		})
 	}

@@ -1340,6 +1340,7 @@ type Spec struct {
 	// Runs only while a client follows it.
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
+	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
 	// Hashes of the settings of the command that created the transfer: of those that concern every
 	// transfer, and of those that select its credentials for S3 and SFTP.
 	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
@@ -1623,6 +1624,13 @@ func (x *Spec) GetWhileAttached() bool {
 func (x *Spec) GetNoShare() bool {
 	if x != nil {
 		return x.NoShare
+	}
+	return false
+}
+
+func (x *Spec) GetIgnoreSize() bool {
+	if x != nil {
+		return x.IgnoreSize
 	}
 	return false
 }
@@ -2281,6 +2289,7 @@ type Network struct {
 	FtpProxy           string                 `protobuf:"bytes,11,opt,name=ftp_proxy,json=ftpProxy,proto3" json:"ftp_proxy,omitempty"`
 	SftpProxy          string                 `protobuf:"bytes,12,opt,name=sftp_proxy,json=sftpProxy,proto3" json:"sftp_proxy,omitempty"`
 	ProxyInsecure      bool                   `protobuf:"varint,13,opt,name=proxy_insecure,json=proxyInsecure,proto3" json:"proxy_insecure,omitempty"`
+	SshConfig          string                 `protobuf:"bytes,20,opt,name=ssh_config,json=sshConfig,proto3" json:"ssh_config,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2404,6 +2413,13 @@ func (x *Network) GetProxyInsecure() bool {
 		return x.ProxyInsecure
 	}
 	return false
+}
+
+func (x *Network) GetSshConfig() string {
+	if x != nil {
+		return x.SshConfig
+	}
+	return ""
 }
 
 // Outgoing says how an upload is sent.
@@ -5180,7 +5196,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\x98\f\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xb9\f\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5224,7 +5240,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18P \x01(\tR\tcreatedBy\x12%\n" +
 	"\x0ewhile_attached\x18\x1f \x01(\bR\rwhileAttached\x12\x19\n" +
-	"\bno_share\x18  \x01(\bR\anoShare\x12%\n" +
+	"\bno_share\x18  \x01(\bR\anoShare\x12\x1f\n" +
+	"\vignore_size\x18F \x01(\bR\n" +
+	"ignoreSize\x12%\n" +
 	"\x0elocal_settings\x18$ \x01(\tR\rlocalSettings\x12+\n" +
 	"\x11identity_settings\x18% \x01(\tR\x10identitySettings\x12\x1a\n" +
 	"\bprevious\x18( \x01(\tR\bprevious\x12@\n" +
@@ -5291,7 +5309,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\anetwork\x18\f \x01(\v2\x19.godwit.record.v1.NetworkR\anetwork\x12?\n" +
 	"\x0eobject_headers\x18\r \x03(\v2\x18.godwit.record.v1.HeaderR\robjectHeaders\x12?\n" +
 	"\x0esource_headers\x18\x0e \x03(\v2\x18.godwit.record.v1.HeaderR\rsourceHeaders\x12@\n" +
-	"\x0esource_network\x18\x0f \x01(\v2\x19.godwit.record.v1.NetworkR\rsourceNetwork\"\xa4\x03\n" +
+	"\x0esource_network\x18\x0f \x01(\v2\x19.godwit.record.v1.NetworkR\rsourceNetwork\"\xc3\x03\n" +
 	"\aNetwork\x12\x14\n" +
 	"\x05proxy\x18\x01 \x01(\tR\x05proxy\x12\x1d\n" +
 	"\n" +
@@ -5309,7 +5327,9 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\tftp_proxy\x18\v \x01(\tR\bftpProxy\x12\x1d\n" +
 	"\n" +
 	"sftp_proxy\x18\f \x01(\tR\tsftpProxy\x12%\n" +
-	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\"\xd6\x04\n" +
+	"\x0eproxy_insecure\x18\r \x01(\bR\rproxyInsecure\x12\x1d\n" +
+	"\n" +
+	"ssh_config\x18\x14 \x01(\tR\tsshConfig\"\xd6\x04\n" +
 	"\bOutgoing\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x124\n" +
 	"\n" +

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -29,6 +30,8 @@ type Server struct {
 	HostKey ssh.PublicKey
 	// Logins counts connections that were let in, Accepted all.
 	Logins, Accepted atomic.Int32
+	// Forwarded counts the connections that it has made as a jump host.
+	Forwarded atomic.Int32
 	// Moved counts the bytes of all connections, in both directions.
 	Moved atomic.Int64
 	// CutAfter, if not 0, is after how many bytes each connection breaks.
@@ -52,9 +55,10 @@ type Server struct {
 }
 
 // New serves a folder until the test ends. Allowed, if not nil, is a key that may log in.
-func New(t testing.TB, dir string, allowed ssh.PublicKey) *Server {
+// Options change the configuration of the server.
+func New(t testing.TB, dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)) *Server {
 	t.Helper()
-	s, err := Start(dir, allowed)
+	s, err := Start(dir, allowed, options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +67,7 @@ func New(t testing.TB, dir string, allowed ssh.PublicKey) *Server {
 }
 
 // Start is New for those who call Close themselves.
-func Start(dir string, allowed ssh.PublicKey) (*Server, error) {
+func Start(dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)) (*Server, error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
@@ -92,6 +96,9 @@ func Start(dir string, allowed ssh.PublicKey) (*Server, error) {
 		},
 	}
 	s.config.AddHostKey(signer)
+	for _, change := range options {
+		change(s.config)
+	}
 	if s.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		return nil, err
 	}
@@ -161,12 +168,46 @@ func (s *Server) serve(c net.Conn) {
 	s.Logins.Add(1)
 	s.served.Go(func() { ssh.DiscardRequests(requests) })
 	for offered := range channels {
+		if offered.ChannelType() == "direct-tcpip" {
+			s.served.Go(func() { s.forward(offered) })
+			continue
+		}
 		channel, requests, err := offered.Accept()
 		if err != nil {
 			return
 		}
 		s.served.Go(func() { s.session(channel, requests) })
 	}
+}
+
+// forward acts as a jump host, for servers on 127.0.0.1 only.
+func (s *Server) forward(offered ssh.NewChannel) {
+	var to struct {
+		Host string
+		Port uint32
+		Rest []byte `ssh:"rest"`
+	}
+	if ssh.Unmarshal(offered.ExtraData(), &to) != nil || to.Host != "127.0.0.1" {
+		_ = offered.Reject(ssh.Prohibited, "only 127.0.0.1")
+		return
+	}
+	far, err := net.Dial("tcp", net.JoinHostPort(to.Host, strconv.Itoa(int(to.Port))))
+	if err != nil {
+		_ = offered.Reject(ssh.ConnectionFailed, "no connection")
+		return
+	}
+	defer far.Close()
+	channel, requests, err := offered.Accept()
+	if err != nil {
+		return
+	}
+	s.Forwarded.Add(1)
+	s.served.Go(func() { ssh.DiscardRequests(requests) })
+	s.served.Go(func() {
+		_, _ = io.Copy(channel, far)
+		_ = channel.Close()
+	})
+	_, _ = io.Copy(far, channel)
 }
 
 func (s *Server) session(channel ssh.Channel, requests <-chan *ssh.Request) {

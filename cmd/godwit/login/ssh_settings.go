@@ -1,0 +1,292 @@
+package login
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/option"
+	"godwit/cmd/godwit/terminal"
+	"godwit/internal/network/sshconfig"
+	"godwit/internal/network/sshkey"
+	"godwit/node/config"
+)
+
+const (
+	// noConfig is the value of --ssh-config that names no file.
+	noConfig = "none"
+	// agentTimeout bounds the request for the keys of an agent.
+	agentTimeout = 5 * time.Second
+	// passphraseAttempts is how often the user is asked for one passphrase.
+	passphraseAttempts = 3
+)
+
+// SSHFlags are the values of the flags for SSH.
+type SSHFlags struct {
+	ConfigFile string
+	Options    []string
+	// Passphrase or the first line of PassphraseFile unlocks keys.
+	Passphrase, PassphraseFile string
+}
+
+// SSHSettings resolves the flags and the files of a user into the settings of transfers. Files are read
+// when a transfer needs them, so that a defect in ~/.ssh does not stop other protocols.
+type SSHSettings struct {
+	SSHFlags
+	App *cli.App
+	// Personal means that there is no --server. A service gets nothing from ~/.ssh unless a flag names it.
+	Personal bool
+
+	config *sshconfig.Config
+	// unlocked has the result for each key file that was examined, nil if the key was left as it is.
+	unlocked map[string][]byte
+	warned   bool
+}
+
+func (s *SSHSettings) load() (err error) {
+	if s.config != nil {
+		return nil
+	}
+	env := sshconfig.Environment{Home: config.HomeFolder(s.App.Lookup), User: SSH(s.App).User, Lookup: s.App.Lookup}
+	file := s.ConfigFile
+	if usual := filepath.Join(env.Home, ".ssh", "config"); file == "" && s.Personal && env.Home != "" {
+		if _, err := os.Stat(usual); err == nil {
+			file = usual
+		}
+	} else if file == noConfig {
+		file = ""
+	}
+	loaded, err := sshconfig.Load(env, file, s.Options)
+	if err != nil {
+		return failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
+	}
+	s.config = loaded
+	return nil
+}
+
+// Names reports whether the configuration has a Host line for a name.
+func (s *SSHSettings) Names(host string) bool { return s.load() == nil && s.config.Names(host) }
+
+// SSHTarget is a server of a transfer, with what the command line has for the login there.
+type SSHTarget struct {
+	URL *url.URL
+	// User may be empty.
+	User                string
+	HasKey, HasPassword bool
+	// Mirror means that the transfer is from another server, so that no key is unlocked for this one.
+	Mirror bool
+}
+
+// Resolve returns the configuration for a server, and the keys for it and its jump hosts that were
+// unlocked with a passphrase.
+func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
+	asked := sshconfig.Host{Name: strings.ToLower(target.URL.Hostname()), Port: target.URL.Port(), User: target.User}
+	route, err := s.route(asked, target.URL.Hostname())
+	if err != nil {
+		return "", "", err
+	}
+	last := len(route.Hosts) - 1
+	needKeys := route.Hosts
+	if target.HasKey || target.HasPassword {
+		needKeys = needKeys[:last]
+	}
+	if s.Personal && !target.Mirror {
+		if keys, err = s.unlockKeys(needKeys); err != nil {
+			return "", "", err
+		}
+	}
+	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
+		// The keys of a transfer would replace the agent and the default files otherwise.
+		server.IdentityFiles = SSH(s.App).Keys
+	}
+	return sshconfig.Format(asked, route), keys, nil
+}
+
+// route looks a host up by its name as it was typed.
+func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig.Route, err error) {
+	if err := s.load(); err != nil {
+		return route, err
+	}
+	if s.config.Names(typed) {
+		asked.Name = typed
+	}
+	if route, err = s.config.Route(asked); err != nil {
+		usage := failure.Usagef("the SSH configuration cannot be used: %s", terminal.Printable(err.Error()))
+		if errors.Is(err, sshconfig.ErrProxyCommand) {
+			return route, cli.WithAdvice(usage, "Use --ssh-option ProxyJump=HOST, or --ssh-option ProxyCommand=none with or without --proxy.")
+		}
+		return route, usage
+	}
+	if len(route.Skipped) > 0 && !s.warned {
+		s.warned = true
+		s.App.Warn("the SSH configuration has settings under 'Match " + route.Skipped[0] + "', which godwit does not evaluate; they are not used")
+	}
+	if !s.Personal && slices.ContainsFunc(route.Hosts, func(h sshconfig.Host) bool { return h.NamesFiles() }) {
+		return route, failure.Usagef("with --server the SSH configuration must not name files; use --key and --host-key")
+	}
+	return route, nil
+}
+
+// Key returns the text for the key of --key, without its passphrase and with its certificate. The file
+// may have a public key, which selects a key of the agent. CertificateFile may be empty.
+func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
+	text, err := sshkey.Read(file)
+	if err != nil {
+		return "", failure.Unreadable("--key", err)
+	}
+	public, certificate := sshkey.Beside(file)
+	if certificateFile != "" {
+		if certificate, err = sshkey.Read(certificateFile); err != nil {
+			return "", failure.Unreadable("--cert", err)
+		}
+	}
+	switch keys := sshkey.Parse(text); {
+	case len(keys) == 0 && len(sshkey.Parse(public)) > 0:
+		text = public // the key is on a security token, which only an agent can use
+	case len(keys) == 0, !keys[0].Locked:
+	case s.inAgent("", slices.Concat(keys, sshkey.Parse(public))) && s.Passphrase+s.PassphraseFile == "":
+		text = ssh.MarshalAuthorizedKey(cmp.Or(keys[0].Public, firstPublic(public)))
+	default:
+		if text, err = s.unlock(file, text); err != nil {
+			return "", err
+		} else if text == nil {
+			return "", failure.Usagef("--key: the key has a passphrase; give it with --pass-file, or add the key to ssh-agent")
+		}
+	}
+	if len(certificate) > 0 {
+		text = bytes.Join([][]byte{text, certificate}, []byte("\n"))
+	}
+	return string(text), nil
+}
+
+func firstPublic(text []byte) ssh.PublicKey {
+	if keys := sshkey.Parse(text); len(keys) > 0 {
+		return keys[0].Public
+	}
+	return nil
+}
+
+// IsSSHCertificate reports whether a file has a certificate for SSH, and not one for TLS.
+func IsSSHCertificate(file string) bool {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		return false // a pipe can be read only once
+	}
+	text, _ := sshkey.Read(file)
+	return sshkey.Certificate(firstPublic(text)) != nil
+}
+
+// unlockKeys returns the keys for some hosts that have a passphrase and are not in the agent, without
+// the passphrase and with their certificates. The default key files count only if a flag has a
+// passphrase, or if there is no other key.
+func (s *SSHSettings) unlockKeys(hosts []sshconfig.Host) (string, error) {
+	var all []string
+	for _, h := range hosts {
+		files := h.IdentityFiles
+		if defaults := SSH(s.App).Keys; len(files) == 0 && (s.Passphrase+s.PassphraseFile != "" || !s.hasUsableKey(h, defaults)) {
+			files = defaults
+		}
+		for _, file := range files {
+			key, err := s.unlockFile(file, h.Agent)
+			if err != nil {
+				return "", err
+			}
+			if key != nil && !slices.Contains(all, string(key)) {
+				all = append(all, string(key))
+			}
+		}
+	}
+	return strings.Join(all, "\n"), nil
+}
+
+func (s *SSHSettings) hasUsableKey(h sshconfig.Host, files []string) bool {
+	return slices.ContainsFunc(files, func(file string) bool {
+		text, _ := sshkey.Read(file)
+		keys := sshkey.Parse(text)
+		return len(keys) > 0 && keys[0].Signer != nil
+	}) || !h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0
+}
+
+// unlockFile returns nil for a key that needs no passphrase or gets none.
+func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
+	if key, done := s.unlocked[file]; done {
+		return key, nil
+	}
+	text, _ := sshkey.Read(file) // a refused login names the files that are missing
+	public, certificate := sshkey.Beside(file)
+	if keys := sshkey.Parse(text); len(keys) > 0 && keys[0].Locked && !s.inAgent(agent, slices.Concat(keys, sshkey.Parse(public))) {
+		if key, err = s.unlock(file, text); errors.Is(err, sshkey.ErrPassphrase) {
+			s.App.Warn("the passphrase does not unlock " + file) // it may be that of another key
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if key != nil {
+		key = append(key, certificate...)
+	}
+	if s.unlocked == nil {
+		s.unlocked = map[string][]byte{}
+	}
+	s.unlocked[file] = key
+	return key, nil
+}
+
+// unlock takes the passphrase from the flags or from the terminal. It returns nil if there is none.
+func (s *SSHSettings) unlock(file string, text []byte) (key []byte, err error) {
+	if s.PassphraseFile != "" && s.Passphrase == "" {
+		if s.Passphrase, err = option.Secret("--pass-file", s.PassphraseFile); err != nil {
+			return nil, err
+		}
+	}
+	if s.Passphrase+s.PassphraseFile != "" {
+		key, err = sshkey.Unlock(text, s.Passphrase)
+	} else {
+		key, err = s.askPassphrase(file, text)
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		err = &failure.Error{Code: failure.CodeUsage, Message: "the key " + terminal.Printable(file) + " cannot be unlocked: " + err.Error(), Err: err}
+	}
+	return key, err
+}
+
+func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err error) {
+	for range passphraseAttempts {
+		var passphrase string
+		if passphrase, err = Ask(s.App, "Passphrase for "+file); err != nil || passphrase == "" {
+			return nil, err
+		}
+		if key, err = sshkey.Unlock(text, passphrase); !errors.Is(err, sshkey.ErrPassphrase) {
+			break
+		}
+	}
+	return key, err
+}
+
+// agentKeys returns the public keys of an agent, "" for that of the environment.
+func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
+	if !s.Personal || socket == sshconfig.NoAgent {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
+	defer cancel()
+	for _, signer := range sshkey.Agent(ctx, cmp.Or(socket, SSH(s.App).Agent)) {
+		keys = append(keys, signer.PublicKey())
+	}
+	return keys
+}
+
+func (s *SSHSettings) inAgent(socket string, keys []sshkey.Key) bool {
+	return slices.ContainsFunc(s.agentKeys(socket), func(held ssh.PublicKey) bool {
+		return slices.ContainsFunc(keys, func(key sshkey.Key) bool { return sshkey.Same(held, key.Public) })
+	})
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/storage/backend/sftp/sftptest"
+)
+
+// sshHome is the home folder of a user who runs commands there.
+type sshHome struct {
+	*testing.T
+	dir string
+}
+
+func newSSHHome(t *testing.T) sshHome {
+	h := sshHome{t, t.TempDir()}
+	t.Setenv("HOME", h.dir)
+	t.Setenv("SSH_AUTH_SOCK", "")
+	t.Setenv("GODWIT_DATA_DIR", t.TempDir())
+	t.Chdir(h.dir)
+	return h
+}
+
+func (h sshHome) write(name, text string) {
+	h.Helper()
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		h.Fatal(err)
+	}
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		h.Fatal(err)
+	}
+}
+
+// run runs a command whose arguments have no spaces.
+func (h sshHome) run(command string, code int, says string) {
+	h.Helper()
+	var out bytes.Buffer
+	if got := run(h.Context(), strings.Fields(command), strings.NewReader(""), &out, &out); got != code || !strings.Contains(out.String(), says) {
+		h.Errorf("godwit %s: exit %d, want %d and %q:\n%s", command, got, code, says, &out)
+	}
+}
+
+func TestSSHConfiguration(t *testing.T) {
+	h := newSSHHome(t)
+	public, private, _ := ed25519.GenerateKey(nil)
+	allowed, _ := ssh.NewPublicKey(public)
+	plain, _ := ssh.MarshalPrivateKey(private, "")
+	locked, err := ssh.MarshalPrivateKeyWithPassphrase(private, "", []byte("open"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	jump, server := sftptest.New(t, t.TempDir(), allowed), sftptest.New(t, h.dir, allowed)
+	host, port, _ := net.SplitHostPort(server.Addr)
+	h.write(".ssh/known_hosts", jump.KnownHost()+server.KnownHost())
+	h.write(".ssh/plain", string(pem.EncodeToMemory(plain)))
+	h.write(".ssh/locked", string(pem.EncodeToMemory(locked)))
+	h.write(".ssh/config", "Include hosts\nHost *\n User bob\nHost !safe *\n IdentityFile ~/.ssh/plain\n")
+	h.write(".ssh/hosts", fmt.Sprintf("Host box safe\n HostName %s\n Port %s\nHost box\n ProxyJump %s\nHost safe\n IdentityFile ~/.ssh/locked\n", host, port, jump.Addr))
+	h.write("served/a", "content")
+	h.write("passphrase", "open\n")
+	for command, result := range map[string]string{
+		"get box:served/a got": "got", "put served/a box:sent": "sent", "cp box:served/a sftp://box/~/copied": "copied",
+		"sync box:served/ synced/": "synced/a", "get -r box:served/ folder/": "folder/a", "ls box:served/": "served/a",
+	} {
+		before := jump.Forwarded.Load()
+		h.run(command, 0, "")
+		if got, _ := os.ReadFile(result); string(got) != "content" || jump.Forwarded.Load() == before {
+			t.Errorf("godwit %s: %q, %d connections through the jump host", command, got, jump.Forwarded.Load()-before)
+		}
+	}
+	h.run("ls safe:served/", 3, "locked has a passphrase")
+	h.run("ls safe:served/ --pass-file passphrase", 0, " a\n")
+	h.run("ls safe:served/ --key .ssh/locked", 2, "has a passphrase")
+	h.run("ls box:served/ --ssh-option ProxyCommand=nc", 2, "does not run")
+	h.run("ls sftp://bob@"+server.Addr+"/~/ --ssh-config none", 3, "no key to try")
+	h.write(".ssh/config", "Include config\n")
+	h.run("ls sftp://bob@"+server.Addr+"/~/", 2, "may include itself")
+	h.run("cp served/a local", 0, "")
+}
+
+func TestWrongPasswordIsSentOnce(t *testing.T) {
+	h := newSSHHome(t)
+	server := sftptest.New(t, h.dir, nil)
+	h.write(".ssh/known_hosts", server.KnownHost())
+	var list strings.Builder
+	for n := range 12 {
+		h.write(fmt.Sprint("served/", n), "content")
+		fmt.Fprintf(&list, "sftp://%s/~/served/%d\n", server.Addr, n)
+	}
+	h.write("list", list.String())
+	for _, command := range []string{"get -i list out/", "put served sftp://" + server.Addr + "/~/in/", "sync served/ sftp://" + server.Addr + "/~/synced/"} {
+		before := server.Accepted.Load()
+		var out bytes.Buffer
+		code := run(t.Context(), strings.Fields(command+" -u bob:old"), strings.NewReader(""), &out, &out)
+		if n := server.Accepted.Load() - before; code == 0 || n != 1 {
+			t.Errorf("godwit %s: exit %d after %d logins:\n%s", command, code, n, &out)
+		}
+		h.run(command+" -u bob:"+sftptest.Password, 0, "")
+	}
+}

@@ -1,0 +1,156 @@
+package sftp
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"godwit/internal/network/sshconfig"
+	"godwit/internal/network/sshkey"
+	"godwit/transfer/errcode"
+)
+
+// keyring has the keys for a login, in the order in which they are offered. Servers allow few
+// attempts, six by default, so the keys that the user has named come first.
+type keyring struct {
+	signers []ssh.Signer
+	// notes say why keys cannot be used.
+	notes []string
+}
+
+// namedKey is a key with where it comes from.
+type namedKey struct {
+	sshkey.Key
+	name string
+}
+
+// findKeys returns the keys for a server. Those of the agent can sign until ctx ends.
+func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
+	r := &keyring{}
+	var named, defaults []namedKey
+	if text := h.account.network.Key; text != "" {
+		for _, key := range sshkey.Parse([]byte(text)) {
+			named = append(named, namedKey{key, "the key of --key"})
+		}
+		if len(named) == 0 {
+			return nil, errcode.Errorf(errcode.Network, "the private key is in no form that SSH knows; PuTTYgen exports a .ppk key for OpenSSH")
+		}
+	}
+	// The key of a request replaces all others, unless the configuration names some too.
+	exclusive := len(named) > 0 && !h.jump && len(h.IdentityFiles) == 0
+	configured := r.read(slices.Concat(h.IdentityFiles, h.CertificateFiles), c.config.Keys)
+	if h.jump {
+		named = slices.Concat(configured, named)
+	} else {
+		named = slices.Concat(named, configured)
+	}
+	if !exclusive && len(h.IdentityFiles) == 0 {
+		defaults = r.read(c.config.Keys, c.config.Keys)
+	}
+	all := slices.Concat(named, defaults)
+	var agent []ssh.Signer
+	needsAgent := !exclusive || !slices.ContainsFunc(named, func(k namedKey) bool { return k.Signer != nil })
+	if socket := cmp.Or(h.Agent, c.config.Agent); needsAgent && socket != sshconfig.NoAgent {
+		agent = sshkey.Agent(ctx, socket)
+	}
+	for _, key := range named {
+		r.addKey(key, all, agent)
+	}
+	// As for ssh, the default files come after the agent, unless the agent has their keys.
+	for _, key := range defaults {
+		if slices.ContainsFunc(agent, func(s ssh.Signer) bool { return sshkey.Same(s.PublicKey(), key.Public) }) {
+			r.addKey(key, all, agent)
+		}
+	}
+	if !exclusive && !h.IdentitiesOnly {
+		r.add(agent...)
+	}
+	for _, key := range defaults {
+		r.addKey(key, all, agent)
+	}
+	return r, nil
+}
+
+// read returns the keys in files and beside them. The optional files may be missing.
+func (r *keyring) read(files, optional []string) (keys []namedKey) {
+	for _, name := range files {
+		text, err := sshkey.Read(name)
+		public, certificate := sshkey.Beside(name)
+		found := sshkey.Parse(bytes.Join([][]byte{text, public, certificate}, []byte("\n")))
+		if len(found) > 1 && found[0].Public == nil {
+			found[0].Public = found[1].Public
+		}
+		for _, key := range found {
+			keys = append(keys, namedKey{key, name})
+		}
+		if len(found) == 0 && (err == nil || !slices.Contains(optional, name)) {
+			r.note(name + " is missing or has no key")
+		}
+	}
+	return keys
+}
+
+// addKey adds the certificates of a key and the key itself, if its private key is among all or in the
+// agent.
+func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
+	var signer ssh.Signer
+	var certified []ssh.Signer
+	for _, s := range agent {
+		switch {
+		case !sshkey.Same(s.PublicKey(), key.Public):
+		case sshkey.Certificate(s.PublicKey()) != nil:
+			certified = append(certified, s)
+		default:
+			signer = s
+		}
+	}
+	var certificates []*ssh.Certificate
+	locked := key.Locked
+	for _, other := range all {
+		if !sshkey.Same(other.Public, key.Public) {
+			continue
+		}
+		signer, locked = cmp.Or(other.Signer, signer), locked || other.Locked
+		if certificate := sshkey.Certificate(other.Public); certificate != nil {
+			certificates = append(certificates, certificate)
+		}
+	}
+	switch {
+	case signer != nil:
+		r.addCertificates(certificates, signer)
+		r.add(append(certified, signer)...)
+	case len(certified) > 0:
+		r.add(certified...)
+	case locked:
+		r.note(key.name + " has a passphrase: use --pass-file or ssh-add")
+	default:
+		r.note("the agent has no private key for " + key.name)
+	}
+}
+
+func (r *keyring) addCertificates(certificates []*ssh.Certificate, signer ssh.Signer) {
+	for _, certificate := range certificates {
+		if end := int64(certificate.ValidBefore); end >= 0 && end < time.Now().Unix() {
+			r.note(fmt.Sprintf("the certificate %.100q expired at %s", certificate.KeyId, time.Unix(end, 0).UTC().Format(time.RFC3339)))
+		}
+		if certified, err := ssh.NewCertSigner(certificate, signer); err == nil {
+			r.add(certified)
+		}
+	}
+}
+
+// add adds signers that the keyring does not have yet.
+func (r *keyring) add(signers ...ssh.Signer) {
+	for _, s := range signers {
+		if !slices.ContainsFunc(r.signers, func(had ssh.Signer) bool { return bytes.Equal(had.PublicKey().Marshal(), s.PublicKey().Marshal()) }) {
+			r.signers = append(r.signers, s)
+		}
+	}
+}
+
+func (r *keyring) note(text string) { r.notes = union(r.notes, []string{text}) }

@@ -1,0 +1,127 @@
+package sftp
+
+import (
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+
+	"godwit/transfer/errcode"
+)
+
+// knownHosts is what the files of known hosts say about one server.
+type knownHosts struct {
+	files []string
+	check ssh.HostKeyCallback
+	// addresses name the server in the files. As for ssh, lines without a port count for a server on
+	// another port if there is no key for that port.
+	addresses []string
+	// keys are those of the first address, and types those of all addresses.
+	keys  []knownhosts.KnownKey
+	types []string
+	// hasAuthority means that a @cert-authority line applies.
+	hasAuthority bool
+}
+
+func readKnownHosts(files []string, h hop) (*knownHosts, error) {
+	present := slices.DeleteFunc(slices.Clone(files), func(name string) bool {
+		_, err := os.Stat(name)
+		return err != nil
+	})
+	check, err := knownhosts.New(present...)
+	if err != nil {
+		return nil, errcode.Errorf(errcode.HostKey, "the file of known hosts cannot be used: %v", err)
+	}
+	k := &knownHosts{files: files, check: check}
+	addresses := union([]string{h.Address(), net.JoinHostPort(h.Name, "22")})
+	if h.KeyAlias != "" {
+		addresses = []string{net.JoinHostPort(h.KeyAlias, "22")}
+	}
+	for i, address := range addresses {
+		if len(k.keys) > 0 {
+			break
+		}
+		k.addresses = append(k.addresses, address)
+		listed, _ := errors.AsType[*knownhosts.KeyError](check(address, nowhere, noKey{}))
+		if listed == nil {
+			continue
+		}
+		for _, key := range listed.Want {
+			if isAuthority(key) {
+				k.hasAuthority = true
+				continue
+			}
+			if k.types = append(k.types, key.Key.Type()); i == 0 {
+				k.keys = append(k.keys, key)
+			}
+		}
+	}
+	return k, nil
+}
+
+// isAuthority reports whether a key is that of a @cert-authority line, which the library does not tell.
+func isAuthority(key knownhosts.KnownKey) bool {
+	text, _ := os.ReadFile(key.Filename) // it was just read
+	lines := strings.Split(string(text), "\n")
+	return key.Line <= len(lines) && strings.HasPrefix(strings.TrimSpace(lines[key.Line-1]), "@cert-authority")
+}
+
+// verify accepts a valid certificate of a known CA, and a known key with or without a certificate.
+func (k *knownHosts) verify(key ssh.PublicKey) error {
+	plain := plainKey(key)
+	_, certified := key.(*ssh.Certificate)
+	var invalid error
+	for _, address := range k.addresses {
+		err := k.check(address, nowhere, plain)
+		if _, revoked := errors.AsType[*knownhosts.RevokedError](err); revoked {
+			return errcode.Errorf(errcode.HostKey, "the server's host key is marked as revoked")
+		}
+		if err != nil && certified {
+			if err = k.check(address, nowhere, key); err != nil && !strings.Contains(err.Error(), "no authorities") {
+				invalid = err
+			}
+		}
+		if err == nil {
+			return nil
+		}
+	}
+	return k.refusal(plain, certified, invalid)
+}
+
+// refusal says what to do about a key that is not accepted. Invalid is the defect of a certificate from
+// a known CA, or nil.
+func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) error {
+	fingerprint, problem := ssh.FingerprintSHA256(key), "the server's host key is not known"
+	switch {
+	case invalid != nil:
+		return errcode.Errorf(errcode.HostKey, "the server's host certificate is not valid: %.300s", strings.TrimPrefix(invalid.Error(), "ssh: "))
+	case len(k.keys) > 0:
+		return errcode.Errorf(errcode.HostKey,
+			"the server's host key %s is not the one in %s, line %d: it was replaced, or somebody else answers. If its operator confirms the new one, remove that line",
+			fingerprint, k.keys[0].Filename, k.keys[0].Line)
+	case certified:
+		problem += ", and its certificate is from another CA than the @cert-authority"
+	case k.hasAuthority:
+		problem += ", and the server shows no certificate from the @cert-authority"
+	}
+	where := "a file of known hosts"
+	if len(k.files) > 0 {
+		where = k.files[0]
+	}
+	return errcode.Errorf(errcode.HostKey, "%s. If its operator confirms the fingerprint %s, give --host-key %[2]s, or add this line to %s: %s",
+		problem, fingerprint, where, knownhosts.Line(k.addresses[:1], key))
+}
+
+// noKey is the key of no host.
+type noKey struct{}
+
+func (noKey) Type() string                        { return "none" }
+func (noKey) Marshal() []byte                     { return nil }
+func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
+
+// nowhere is an address that no line names.
+var nowhere = &net.TCPAddr{IP: net.IPv4zero}
