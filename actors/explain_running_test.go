@@ -42,7 +42,7 @@ func TestRunning(t *testing.T) {
 		{link, nil, "the link lte, which"},
 		{with(fetch.Link, 1), nil, "the rate limit of its node"},
 		{with(fetch.Connections, 2), nil, "the number of connections to h, which all transfers share"},
-		{with(fetch.Connections, 2), func(s *request.Spec) { s.Connections = 2 }, "the way to it; more connections may help (--connections)"},
+		{with(fetch.Connections, 2), func(s *request.Spec) { s.Connections = 2 }, "the network path to it; more connections may help (--connections)"},
 		{with(fetch.Destination, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the server h or the network path to it"},
 		{with(fetch.Source, 1), func(s *request.Spec) { s.Direction = request.Upload }, "the disk or store that it reads from"},
 	} {

@@ -159,7 +159,7 @@ func (na *nodeAdmin) assign(ctx context.Context, name string, role ownership.Rol
 func nodeUnreachable(name string, err error) *errcode.Error {
 	return &errcode.Error{
 		Code: errcode.NodeUnreachable, Op: "reach node", Subject: name, Field: "name", Err: err,
-		Message: "the node does not answer",
+		Message: "node " + name + " does not respond",
 	}
 }
 

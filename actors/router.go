@@ -297,10 +297,10 @@ func peerError(id, node string, err error) *errcode.Error {
 	e := &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: errors.Join(record.ErrOutcomeUnknown, err)}
 	if errors.Is(err, ErrNotCarriedOut) {
 		e.Err = errors.Join(record.ErrNotHere, err)
-		e.Message = "its node " + node + " does not answer; try again in a moment"
+		e.Message = "its node " + node + " does not respond; try again in a moment"
 		return e
 	}
-	e.Message = "its node " + node + " gave no answer; the outcome of the request is unknown, so check the current state"
+	e.Message = "its node " + node + " did not respond; the outcome of the request is unknown, so check the current state"
 	return e
 }
 

@@ -76,7 +76,7 @@ func (s Syncs) check(ctx context.Context, spec *tree.Spec) error {
 		}
 		for _, other := range page {
 			if o := &other.Spec; o.Name != spec.Name && o.Delete != "" && !o.DryRun && spec.SharesDestination(o) {
-				return errcode.Errorf(errcode.State, "sync %s deletes at this destination too; remove that sync, or leave out --delete", o.Name)
+				return errcode.Errorf(errcode.State, "sync %s deletes at this destination too; remove that sync, or omit --delete", o.Name)
 			}
 		}
 		after, more = page[len(page)-1].Spec.Name, hasMore

@@ -136,7 +136,7 @@ func baseURL(server string) (string, error) {
 	case err != nil || u.Hostname() == "":
 		return "", refuse("a server is not a URL like https://host:port")
 	case u.User != nil:
-		return "", refuse("a server URL must not hold credentials; use a token")
+		return "", refuse("a server URL must not contain credentials; use a token")
 	case u.Scheme != "http" && u.Scheme != "https":
 		return "", refuse(fmt.Sprintf("server %s: the scheme must be http or https", u.Host))
 	case u.RawQuery != "" || u.Fragment != "":

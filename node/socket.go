@@ -46,7 +46,7 @@ func privateFolder(path string) error {
 		return err
 	}
 	if !info.IsDir() || info.Mode().Perm() != 0o700 || !ownedByUs(info) {
-		return fmt.Errorf("%s belongs to somebody else or is open to others", path)
+		return fmt.Errorf("%s belongs to another user or is accessible to other users", path)
 	}
 	return nil
 }

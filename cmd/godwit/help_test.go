@@ -42,6 +42,17 @@ func checkWidth(t *testing.T, text string, columns int) {
 	}
 }
 
+var flagRow = regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w.-]+)`)
+
+// flagsIn returns the flags that have a row in a help page.
+func flagsIn(page string) map[string]bool {
+	flags := map[string]bool{}
+	for _, m := range flagRow.FindAllStringSubmatch(page, -1) {
+		flags[m[1]] = true
+	}
+	return flags
+}
+
 func TestHelpOfEveryCommand(t *testing.T) {
 	forEachCommand(newRoot(&cli.App{}), func(cmd *cobra.Command) {
 		short, all := helpOf(t, cmd, "--help", 200), helpOf(t, cmd, "--help-all", 200)
@@ -49,12 +60,12 @@ func TestHelpOfEveryCommand(t *testing.T) {
 		if n := strings.Count(short, "\n"); n > 50 {
 			t.Errorf("%s --help has %d lines, want at most 50: list its common flags in help/layout.go", cmd.CommandPath(), n)
 		}
+		inShort, inAll := flagsIn(short), flagsIn(all)
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			row := regexp.MustCompile(`(?m)^  (-\w,|   ) --` + f.Name + `([ \[]|$)`)
-			if !f.Hidden && !strings.HasPrefix(f.Name, "help") && !row.MatchString(all) {
+			if !f.Hidden && !strings.HasPrefix(f.Name, "help") && !inAll[f.Name] {
 				t.Errorf("%s --help-all lacks --%s", cmd.CommandPath(), f.Name)
 			}
-			if row.MatchString(all) && !row.MatchString(short) && !strings.Contains(short, "--help-all") {
+			if inAll[f.Name] && !inShort[f.Name] && !strings.Contains(short, "--help-all") {
 				t.Errorf("%s --help lacks --%s and does not mention --help-all", cmd.CommandPath(), f.Name)
 			}
 		})

@@ -62,5 +62,5 @@ func errProxyAuth(h http.Header) error {
 	if what := digest.Unsupported(h.Values("Proxy-Authenticate")); what != "" {
 		return errcode.Errorf(errcode.ProxyAuth, "the proxy requires authentication with %s, which godwit does not support", what)
 	}
-	return errcode.Errorf(errcode.ProxyAuth, "the proxy wants another user name and password")
+	return errcode.Errorf(errcode.ProxyAuth, "the proxy requires a valid user name and password")
 }

@@ -38,7 +38,7 @@ func YAML(content []byte) (*yaml.Node, error) {
 		return nil, errors.New(message)
 	}
 	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, errors.New("the file holds more than one document")
+		return nil, errors.New("the file contains more than one document")
 	}
 	return doc.Content[0], nil
 }

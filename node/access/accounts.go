@@ -1,6 +1,8 @@
 package access
 
 import (
+	"errors"
+
 	"godwit/internal/network"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -37,10 +39,10 @@ func (r Rules) CheckAccount(a remote.Account, parent string) *errcode.Error {
 	case a.S3.Endpoint == "":
 		return nil
 	}
-	if err := r.Policy.CheckURL(a.S3.Endpoint); err != nil {
+	if err, refused := errors.AsType[*errcode.Error](r.Policy.CheckURL(a.S3.Endpoint)); refused {
 		return &errcode.Error{
 			Code: errcode.Egress, Op: "create transfer", Field: parent + "s3.endpoint", Subject: a.S3.Endpoint, Err: err,
-			Message: "this node does not connect to that address",
+			Message: err.Message,
 		}
 	}
 	return nil
@@ -64,7 +66,7 @@ func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	case spec.DestinationAccount.Remote != "" && (len(o.AllowedHosts) > 0 || o.Protocol == remote.ProtocolS3):
 		return errcode.Invalid(errcode.Field, "upload", "an upload to a remote takes no further hosts and no presigned URLs")
 	case !r.Personal && (reroutes(server, spec.Network) || reroutes(source, spec.SourceNetwork)):
-		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; leave out proxies, certificates and keys")
+		return errcode.Invalid(errcode.Field, "network", "a service reaches a remote with the remote's own settings; omit proxies, certificates and keys")
 	}
 	return nil
 }

@@ -165,20 +165,21 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 func (r Rules) checkNear(place, field string) *errcode.Error {
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := locator.FilePath(place)
+	shown := path
 	if !isFile {
-		denied.Code = errcode.KeyReserved
+		denied.Code, shown = errcode.KeyReserved, place
 	}
 	switch {
 	case r.spooled(place):
-		denied.Message = "this node keeps spooled sources there"
+		denied.Message = shown + " is reserved for the node's temporary upload data; choose another place"
 	case r.isRecord(place):
-		denied.Message = "this node keeps its state there"
+		denied.Message = shown + " is reserved for the node's state; choose another place"
 	case isFile && !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
 	case isFile && r.isForeign(path):
 		denied.Message = path + " belongs to another namespace"
 	case isFile && !r.namesOnly && r.isPrivate(path):
-		denied.Message = "this node keeps its state or its keys there"
+		denied.Message = path + " is reserved for the node's state or keys; choose another path"
 	default:
 		return nil
 	}
@@ -274,13 +275,8 @@ func (r Rules) checkSource(source string) *errcode.Error {
 	if n, err := strconv.ParseUint(u.Port(), 10, 16); err == nil {
 		port = uint16(n)
 	}
-	if r.Policy.For(u.Scheme).CheckAddr(netip.AddrPortFrom(addr, port)) == nil {
-		return nil
-	}
-	return &errcode.Error{
-		Code: errcode.Egress, Op: "create transfer", Subject: u.Host,
-		Message: "this node does not connect to that address",
-	}
+	denied, _ := errors.AsType[*errcode.Error](r.Policy.For(u.Scheme).CheckAddr(netip.AddrPortFrom(addr, port)))
+	return denied
 }
 
 // CheckTask refuses what a task would be refused for certainly.

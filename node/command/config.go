@@ -119,7 +119,7 @@ func checkArgv(argv []string) *ConfigError {
 		return &ConfigError{Key: "argv", Message: "begin with the absolute path of a program"}
 	}
 	if slices.ContainsFunc(argv, func(arg string) bool { return strings.ContainsRune(arg, 0) }) {
-		return &ConfigError{Key: "argv", Message: "an argument holds a NUL"}
+		return &ConfigError{Key: "argv", Message: "an argument contains a NUL"}
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func checkEnv(env map[string]string) *ConfigError {
 			strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || strings.HasPrefix(name, "GODWIT_"):
 			return &ConfigError{Key: "env", Message: name + " may not be set"}
 		case strings.ContainsRune(env[name], 0):
-			return &ConfigError{Key: "env", Message: "the value of " + name + " holds a NUL"}
+			return &ConfigError{Key: "env", Message: "the value of " + name + " contains a NUL"}
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func GuardBrowser(loopbackHosts bool, next http.Handler) http.Handler {
 		switch {
 		case loopbackHosts && !isLoopbackHost(r.Host):
 			Refuse(w, r, http.StatusForbidden,
-				errcode.Errorf(errcode.Host, "this API answers to localhost and loopback addresses only"))
+				errcode.Errorf(errcode.Host, "without --api-token-file, the API accepts only requests for localhost and loopback addresses"))
 		case foreign.Check(r) != nil:
 			Refuse(w, r, http.StatusForbidden,
 				errcode.Errorf(errcode.Origin, "requests from another origin are refused"))

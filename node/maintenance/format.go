@@ -163,7 +163,7 @@ func readCopy(r io.Reader, visit func(key string, body []byte) error) (Summary, 
 		}
 		key, isRecord := strings.CutPrefix(name, recordFolder)
 		if !isRecord || !storage.ValidKey(key) || len(body) > storage.MaxRecordSize {
-			return out, invalidCopy("it holds %q, which is no record", name)
+			return out, invalidCopy("it holds %q, which is not a record", name)
 		}
 		s.add(key, body)
 		found.Records++

@@ -137,7 +137,7 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	return version, eachKey(ctx, records, "", func(page []string) error {
 		for _, key := range page {
 			if kind := parseKey(key).kind; kind != kindProbe && kind != kindCluster {
-				return fmt.Errorf("%w: somebody has written %s meanwhile", ErrInUse, key)
+				return fmt.Errorf("%w: another process has written %s", ErrInUse, key)
 			}
 		}
 		return nil
@@ -231,7 +231,7 @@ func create(ctx context.Context, records storage.RecordStore, key string, body [
 		case err == nil:
 			return version, nil
 		case kind == storage.ErrExists:
-			return "", fmt.Errorf("%w: somebody has written %s meanwhile", ErrInUse, key)
+			return "", fmt.Errorf("%w: another process has written %s", ErrInUse, key)
 		case n == maxTries || kind != storage.ErrConflict && kind != storage.ErrUnknown && kind != storage.ErrUnavailable:
 			return "", fmt.Errorf("write record %s: %w", key, err)
 		}

@@ -185,7 +185,7 @@ func (c *checker) explain(s candidate, claims *claims) (why string, deletable bo
 	case uploadOrphaned:
 		return "an upload that its transfer, which has ended, does not name", true
 	case uploadUnclaimed:
-		return "an upload of which no record knows the destination: perhaps somebody else's", c.Unclaimed
+		return "an upload whose destination no record names; it may belong to another installation", c.Unclaimed
 	}
 	return "", false
 }

@@ -48,7 +48,7 @@ func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 		return Grant{ns, role}, nil
 	case Monitor, Operator:
 		if ns != namespace.Default {
-			return Grant{}, errcode.Invalid(code, "role", "the role %s holds for the whole cluster and cannot be limited to namespace %s", role, ns)
+			return Grant{}, errcode.Invalid(code, "role", "the role %s applies to the whole cluster and cannot be limited to namespace %s", role, ns)
 		}
 		return Grant{Role: role}, nil
 	case Root:

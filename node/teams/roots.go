@@ -48,7 +48,7 @@ func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) er
 	for _, root := range n.GetRoots() {
 		resolved := resolve(root)
 		if !slices.ContainsFunc(nodeRoots, func(outer string) bool { return contains(outer, root) && contains(resolve(outer), resolved) }) {
-			return invalidRoot("%s does not lie within a --file-root of the node", root)
+			return invalidRoot("%s is not inside a --file-root of the node", root)
 		}
 		for _, other := range m.GetNamespaces() {
 			for _, taken := range other.GetRoots() {

@@ -73,7 +73,7 @@ func (c *Certificate) authority() (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, config.Errorf("tls-ca", "holds no certificate in PEM form")
+		return nil, config.Errorf("tls-ca", "contains no PEM certificate")
 	}
 	return pool, nil
 }

@@ -115,7 +115,7 @@ func (w *partWriter) flush(op string) error {
 		_, err = w.file.WriteAt(w.buf[done:min(done+maxWrite, w.buffered)], at+int64(done))
 	}
 	if errors.Is(err, syscall.EPERM) {
-		return disk.Invalid(op, w.up.Name, "the file system takes a file only in one piece; mount it with --vfs-cache-mode writes if it is one of rclone")
+		return disk.Invalid(op, w.up.Name, "the file system supports only sequential writes; for an rclone mount, use --vfs-cache-mode writes")
 	}
 	if err != nil {
 		return disk.Error(op, w.up.Name, storage.ErrUnavailable, err)

@@ -147,7 +147,7 @@ func (s *Objects) initiate(ctx context.Context, name, bucket, key string, opts s
 	case id == "":
 		return "", &storage.Error{
 			Op: op, Name: name, Kind: storage.ErrUnknown,
-			Err: errors.New("the answer names no upload"),
+			Err: errors.New("the response has no upload ID"),
 		}
 	}
 	return id, nil

@@ -141,7 +141,7 @@ func (c Config) endpoint() (*url.URL, error) {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return nil, invalid("open", "endpoint", "must start with http:// or https://")
 	case u.User != nil:
-		return nil, invalid("open", "endpoint", "must not hold credentials")
+		return nil, invalid("open", "endpoint", "must not contain credentials")
 	case u.Hostname() == "":
 		return nil, invalid("open", "endpoint", "names no host")
 	case u.RawQuery != "" || u.Fragment != "":

@@ -139,7 +139,7 @@ func rangeTotal(header string, offset int64) (int64, error) {
 	_, total, ok2 := strings.Cut(rest, "/")
 	size, err := strconv.ParseInt(total, 10, 64)
 	if !ok || !ok2 || err != nil || from != strconv.FormatInt(offset, 10) || size <= offset {
-		return 0, fmt.Errorf("the answer is not the range from byte %d", offset)
+		return 0, fmt.Errorf("the response is not the range from byte %d", offset)
 	}
 	return size, nil
 }

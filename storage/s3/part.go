@@ -169,7 +169,7 @@ func (s *Objects) putPart(ctx context.Context, up storage.Upload, number int, bo
 	if stored.ETag == "" {
 		return "", &storage.Error{
 			Op: op, Name: up.Name, Kind: storage.ErrUnknown,
-			Err: errors.New("the answer has no ETag"),
+			Err: errors.New("the response has no ETag"),
 		}
 	}
 	return stored.ETag, nil

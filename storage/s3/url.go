@@ -23,7 +23,7 @@ func ParseURL(raw string) (Config, error) {
 	case u.Scheme != "s3":
 		return Config{}, invalid("parse", "store url", "must start with s3://")
 	case u.User != nil:
-		return Config{}, invalid("parse", "store url", "must not hold credentials")
+		return Config{}, invalid("parse", "store url", "must not contain credentials")
 	case u.Port() != "" || strings.HasSuffix(u.Host, ":"):
 		return Config{}, invalid("parse", "store url", "holds a port; name the server with ?endpoint=")
 	case u.Fragment != "" || u.Opaque != "":

@@ -30,7 +30,7 @@ func (m *machine) onJoin(id string) *errcode.Error {
 	case m.MembersUnread:
 		return m.refuse(errcode.Overloaded, "join", "its members are being counted; ask again")
 	case m.Phase != PhaseOpen:
-		return m.refuse(errcode.CompletionEnabled, "join", "it takes no more members")
+		return m.refuse(errcode.CompletionEnabled, "join", "it accepts no more members")
 	case len(m.Members) >= MaxMembers, m.memory.bytes+len(id)+memberOverhead > maxMemberBytes:
 		return m.refuse(errcode.Members, "join", "it has as many members as it can have")
 	}

@@ -17,7 +17,7 @@ func checkTimetable(text string) *errcode.Error {
 	case err != nil:
 		return invalid(errcode.Enum, "timetable", err.Error())
 	case !table.HasNoRates():
-		return invalid(errcode.Enum, "timetable", "a group has no rate: write off where members may run, and 0 where they may not")
+		return invalid(errcode.Enum, "timetable", "the schedule of a group has no rates; write off where members may run, and 0 where they may not")
 	}
 	return nil
 }

@@ -114,7 +114,11 @@ func NamesFolder(url string) bool {
 // NormalizeSource returns the canonical URL of a file that can be read, with any scheme.
 func NormalizeSource(raw, field string) (string, *errcode.Error) {
 	if !SchemeOf(raw).IsStore() {
-		return NormalizeRemote(raw, field)
+		url, err := NormalizeRemote(raw, field)
+		if err != nil && err.Code == errcode.URLScheme {
+			err.Message = "the URL must begin with " + Prefixes(Scheme.Known)
+		}
+		return url, err
 	}
 	place, err := ParseLocation(raw, field)
 	return place.String(), err

@@ -42,7 +42,7 @@ func CheckTarget(url, field string) *errcode.Error {
 	switch {
 	case fragment:
 		return errcode.Invalid(errcode.URLInvalid, field,
-			"the URL has a #, at which the name of the target would end; write %%23 for it, or leave out what follows")
+			"the URL has a #, at which the name of the target would end; write %%23 for it, or remove the rest")
 	case restOfName.MatchString(query):
 		return errcode.Invalid(errcode.URLInvalid, field,
 			"the URL has a ?, at which the name of the target would end; write %%3F for it, or end the query with & if it is one")

@@ -186,7 +186,7 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		return e
 	}
 	if t.SourceAccount.S3.SameServer(t.DestinationAccount.S3) && overlap(source, destination) {
-		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination overlap; choose a destination that neither contains the source nor lies in it")
+		return errcode.Invalid(errcode.DestInvalid, "destination", "source and destination overlap; choose a destination that neither contains the source nor is inside it")
 	}
 	example := below(*t, exampleFile)
 	example.ID = exampleFile

@@ -47,7 +47,7 @@ func (t *job) logChange(before *transfer.State) {
 	}
 	t.cfg.Logger.LogAttrs(context.Background(), slog.LevelInfo, message, append(attrs, errorAttrs(s.Err)...)...) //nolint:sloglint // one of the constants above
 	if s.Phase == transfer.PhaseRunning && s.Spec.Site == "" && t.cfg.Stores.SiteOf(&s.Spec) != "" {
-		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: it goes on at that of the settings",
+		t.cfg.Logger.Warn("the record does not say which S3 server the transfer belongs to: the transfer resumes with the configured server",
 			slog.String("transfer", t.ID))
 	}
 }

@@ -92,7 +92,7 @@ func spoolParts(ctx context.Context, store storage.ObjectStore, up storage.Uploa
 			return parts, nil
 		}
 		if n == store.Limits().MaxParts {
-			return nil, errcode.Errorf(errcode.TooManyParts, "the store takes no more than %d bytes", sum.Size)
+			return nil, errcode.Errorf(errcode.TooManyParts, "the store accepts at most %d bytes", sum.Size)
 		}
 	}
 }

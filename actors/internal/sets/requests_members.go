@@ -137,7 +137,7 @@ func (s *Requests) decided(ctx context.Context, t *transfer.State, op string) er
 func closed(op, subject, id string, phase completion.Phase) *errcode.Error {
 	e := &errcode.Error{
 		Code: errcode.CompletionEnabled, Op: op, Subject: subject,
-		Message: "completion group " + id + " is enabled and takes no more members",
+		Message: "completion group " + id + " is enabled and accepts no more members",
 	}
 	if phase.Ended() {
 		e.Message = "completion group " + id + " has ended; replace it with 'godwit completion create " + id + " --again'"

@@ -87,7 +87,7 @@ func (l *warmLogic) seal(room int) *errcode.Error {
 		panic(err)
 	}
 	if proto.Size(body)+room > storage.MaxRecordSize {
-		return &errcode.Error{Code: errcode.TooLarge, Op: "write warm set", Message: "its URLs are longer than a record can hold; use fewer items"}
+		return &errcode.Error{Code: errcode.TooLarge, Op: "write warm set", Message: "the URLs of the warm set exceed the size limit of a record; use fewer items"}
 	}
 	l.body = body
 	l.Queue(save{})

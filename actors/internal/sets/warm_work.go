@@ -366,7 +366,7 @@ func (w *warmWork) awaitEnd(ctx context.Context, id string) (state *transfer.Sta
 		clear(open)
 	})
 	if state == nil && ctx.Err() != nil {
-		return nil, errcode.Errorf(errcode.Overloaded, "the download %s is still being published; try again", id)
+		return nil, errcode.Errorf(errcode.Overloaded, "the download %s is still being finalized; try again", id)
 	}
 	return state, err
 }

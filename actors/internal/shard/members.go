@@ -138,7 +138,7 @@ func (s *shard) reportUnconfirmed(ctx actor.Context, t *transferRow, err *errcod
 		return
 	}
 	e := *record.OutcomeUnknown(t.entry.ID)
-	e.Message = "the completion group does not answer yet; ask again with the same id"
+	e.Message = "the completion group does not respond yet; repeat the request with the same ID"
 	e.Err = errors.Join(record.ErrOutcomeUnknown, err)
 	if t.creator != nil {
 		ctx.Send(t.creator.to, &message.Result{Err: &e})

@@ -231,7 +231,7 @@ func (g *getCommand) merge(first, again *downloadRequest) error {
 	first.required, first.listed = slices.Concat(first.required, again.required), slices.Concat(first.listed, again.listed)
 	if size := again.transfer.ExpectedSize; size != nil {
 		if own := first.transfer.GetExpectedSize(); own > 0 && own != *size {
-			return failure.Usagef("lines %d and %d declare different sizes for %s", first.entry.Line, again.entry.Line, first.name())
+			return failure.Usagef("lines %d and %d have different sizes for %s", first.entry.Line, again.entry.Line, first.name())
 		}
 		first.transfer.ExpectedSize = size
 	}

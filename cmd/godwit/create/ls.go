@@ -4,11 +4,13 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
+	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
 	"godwit/cmd/godwit/failure"
@@ -17,6 +19,7 @@ import (
 	"godwit/cmd/godwit/session"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
+	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
 )
 
@@ -94,7 +97,12 @@ func (l *lsCommand) run(ctx context.Context, a *cli.App, arg string) error {
 		l.request.Place.Headers, l.request.Place.Network = t.GetHeaders(), t.GetNetwork()
 	}
 	return l.target.With(ctx, a, func(s *session.Session) error {
-		return a.PrintEntries(s.Entries(ctx, &l.request))
+		err := a.PrintEntries(s.Entries(ctx, &l.request))
+		aboutPlace := []errcode.Code{errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.Status}
+		if slices.Contains(aboutPlace, errcode.Code(client.CodeOf(err))) {
+			return cli.WithLocation(err, address.Printable(locator.ShownLocation(url)))
+		}
+		return err
 	})
 }
 

@@ -28,8 +28,8 @@ type layout struct {
 var layouts = map[string]layout{
 	"get": {transferGroups, "out directory-prefix input-file recursive if-exists if-newer continue checksum checksum-file " +
 		"user header limit-rate total-rate quiet output server detach"},
-	"put":         {transferGroups, "input-file if-exists protocol form checksum user header key limit-rate quiet output server detach"},
-	"cp":          {transferGroups, "if-exists if-newer checksum user source-user dest-user header limit-rate quiet output server detach"},
+	"put":         {transferGroups, "input-file if-exists protocol form checksum user header key limit-rate total-rate quiet output server detach"},
+	"cp":          {transferGroups, "if-exists if-newer checksum user source-user dest-user header limit-rate total-rate quiet output server detach"},
 	"sync":        {syncGroups, "include exclude delete dry-run server"},
 	"sync create": {syncGroups, "every cron replace include exclude delete max-delete webhook exec limit-rate server"},
 	"ls":          {transferGroups, "recursive user header key no-sign-request output server"},
@@ -40,7 +40,7 @@ var layouts = map[string]layout{
 var defaultLayout = layout{groups: groups{{"Flags", ""}, outputGroup, serviceGroup}}
 
 // rareFlags are left off the short page of a command with the default layout.
-const rareFlags = "data-dir log-level tls-ca tls-cert tls-key"
+const rareFlags = "data-dir log-level tls-ca tls-cert tls-key version"
 
 var (
 	outputGroup  = group{"Output", "quiet no-progress output"}

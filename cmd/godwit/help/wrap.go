@@ -70,13 +70,18 @@ func tables(sections []section, width int) (blocks []string) {
 // wrapCommand breaks a command line with backslashes, so that it can still be pasted into a shell.
 // A flag stays with its value, and quoted text stays whole.
 func wrapCommand(command string, width int) string {
-	const shellWord = `(?:'[^']*'|"[^"]*"|\S)+`
-	words := regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:`+shellWord+`)?|`+shellWord).FindAllString(command, -1)
+	words := argument().FindAllString(command, -1)
 	if line := strings.Join(words, " "); utf8.RuneCountInString(line) <= width {
 		return line
 	}
 	return strings.Join(wrap(words, width-4), " \\\n    ")
 }
+
+// argument matches a word of a shell, or a flag with its value.
+var argument = sync.OnceValue(func() *regexp.Regexp {
+	const word = `(?:'[^']*'|"[^"]*"|\S)+`
+	return regexp.MustCompile(`-[-\w]+ +(?:'[^']*'|"[^"]*"|[^-\s|])(?:` + word + `)?|` + word)
+})
 
 // wordsOf splits a text at spaces, but keeps a quoted command whole.
 func wordsOf(text string) []string {

@@ -118,7 +118,7 @@ func (s *Bars) draw(t *pb.Transfer) *bar {
 	b.view.Store(&view{t: t})
 	s.order++
 	b.b = s.p.New(max(Total(t), 0), mpb.BarStyle().Lbound("[").Filler("=").Tip(">").Padding(" ").Rbound("]"),
-		mpb.BarPriority(s.order),
+		mpb.BarPriority(s.order), mpb.BarFillerTrim(),
 		mpb.BarOptional(mpb.BarRemoveOnComplete(), several),
 		mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().left(s.layout) })),
 		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return b.view.Load().right(s.layout) })))

@@ -55,7 +55,7 @@ Secrets stay encrypted, so back up the secrets key too, in a separate place.`,
 				return err
 			}
 			if n := len(summary.LeftOut); n > 0 {
-				return &failure.Error{Code: failure.CodeStateDamaged, Message: fmt.Sprintf("%s left out of the copy, the first is %s; the others are whole",
+				return &failure.Error{Code: failure.CodeStateDamaged, Message: fmt.Sprintf("%s omitted from the backup, starting with %s; all other records are intact",
 					terminal.Counted(n, "damaged record was", "damaged records were"), summary.LeftOut[0])}
 			}
 			return nil

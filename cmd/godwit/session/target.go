@@ -62,7 +62,7 @@ func (t *Target) checkNamespace(a *cli.App) error {
 			return failure.Usagef("--namespace (-n): %s", e.Message)
 		}
 	case t.namespace != variable:
-		return failure.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or leave out -n")
+		return failure.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
 	}
 	return nil
 }

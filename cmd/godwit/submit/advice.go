@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"godwit/cmd/godwit/failure"
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
@@ -19,10 +20,10 @@ import (
 )
 
 // explain adds to the error of a transfer that has failed or was refused the URL or path that the
-// error concerns, and advice for this case. Other errors are returned unchanged.
+// error concerns, and advice for this case. Errors that the command has made itself are returned unchanged.
 func (j *Job) explain(t *pb.Transfer, err error) error {
 	refusal, ok := errors.AsType[*client.Error](err)
-	if !ok || cli.StoppedWaiting(err) {
+	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*failure.Error)) {
 		return err
 	}
 	named := *refusal
@@ -70,6 +71,9 @@ func shownPlace(e *pb.Endpoint) string {
 func withSubject(subject, message string) string {
 	if strings.Contains(message, subject) {
 		return message
+	}
+	if name, isObject := locator.ObjectName(subject); isObject && strings.HasPrefix(message, name+":") {
+		return locator.ObjectURL(message)
 	}
 	return subject + ": " + message
 }

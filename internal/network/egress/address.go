@@ -18,7 +18,6 @@ const (
 	classMulticast   addressClass = "a multicast"
 	classReserved    addressClass = "a reserved"
 	classMetadata    addressClass = "a cloud metadata"
-	classOwn         addressClass = "one of this service's own"
 )
 
 // classified is a block of the special-purpose registries.

@@ -91,20 +91,20 @@ func (p Policy) CheckAddr(a netip.AddrPort) error {
 	}
 	addr := effective(a.Addr())
 	if p.own(addr, a.Port()) {
-		return denied(a.String(), classOwn)
+		return refusal(a.String(), a.String()+" is an address of this service; choose another server")
 	}
 	class := classify(addr)
 	if p.allowed(addr, class == classMetadata) {
 		return nil
 	}
 	if p.named {
-		return needsHTTPS(a.String())
+		return p.needsHTTPS(a.String())
 	}
 	if class != classPublic {
-		return denied(a.String(), class)
+		return refusal(a.String(), a.Addr().String()+" is "+string(class)+" address"+p.notAllowed())
 	}
 	if p.deniesPort(a.Port()) {
-		return portDenied(a.String())
+		return p.portDenied(a.String())
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (p Policy) CheckWebhook(raw string) error {
 	if len(p.allow) == 0 {
 		return &errcode.Error{
 			Code: errcode.URLScheme, Op: "check", Subject: u.Host,
-			Message: "deliveries need https, unless the operator allows the receiver's address",
+			Message: "the webhook at " + u.Host + " needs https, unless the operator allows its address with --egress-allow",
 		}
 	}
 	return p.OnlyNamed().Check(u, false)
@@ -199,13 +199,13 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	switch {
 	case p.named && proxied:
 		// No address of ours will be judged.
-		return needsHTTPS(u.Host)
+		return p.needsHTTPS(u.Host)
 	case host == "localhost" || strings.HasSuffix(host, ".localhost"):
 		return at(netip.AddrFrom4([4]byte{127, 0, 0, 1}))
 	case host == "metadata.google.internal" || host == "instance-data.ec2.internal":
 		return at(netip.AddrFrom4([4]byte{169, 254, 169, 254}))
 	case p.deniesPort(uint16(port)) && (proxied || len(p.allow) == 0):
-		return portDenied(u.Host)
+		return p.portDenied(u.Host)
 	}
 	return nil
 }
@@ -215,23 +215,26 @@ func portOf(u *url.URL) string {
 	return cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(u.Scheme).Port))
 }
 
-func denied(subject string, class addressClass) *errcode.Error {
-	return &errcode.Error{
-		Code: errcode.Egress, Op: "connect", Subject: subject,
-		Message: "this is " + string(class) + " address; the operator may allow it",
-	}
+func refusal(address, message string) *errcode.Error {
+	return &errcode.Error{Code: errcode.Egress, Op: "connect", Subject: address, Message: message}
 }
 
-func needsHTTPS(subject string) *errcode.Error {
-	return &errcode.Error{
-		Code: errcode.Egress, Op: "connect", Subject: subject,
-		Message: "without https this needs an address that the operator allows",
+// notAllowed completes the message of a refusal with the networks that are allowed.
+func (p Policy) notAllowed() string {
+	if len(p.allow) == 0 {
+		return ", and no additional network is allowed"
 	}
+	networks := make([]string, len(p.allow))
+	for i, network := range p.allow {
+		networks[i] = network.String()
+	}
+	return ", and not in the allowed networks: " + strings.Join(networks, ", ")
 }
 
-func portDenied(subject string) *errcode.Error {
-	return &errcode.Error{
-		Code: errcode.Egress, Op: "connect", Subject: subject,
-		Message: "this port is that of another kind of server; the operator may allow the address",
-	}
+func (p Policy) needsHTTPS(address string) *errcode.Error {
+	return refusal(address, address+" is not reached over https"+p.notAllowed())
+}
+
+func (p Policy) portDenied(address string) *errcode.Error {
+	return refusal(address, address+" is on a port that is reserved for another protocol"+p.notAllowed())
 }

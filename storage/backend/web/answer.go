@@ -36,21 +36,21 @@ func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) 
 	part := a.status == http.StatusPartialContent
 	if mediaType, _, _ := strings.Cut(a.header.Get("Content-Type"), ";"); (part || a.ranged) && strings.EqualFold(
 		strings.TrimSpace(mediaType), "multipart/byteranges") {
-		return nil, badRange("several ranges came where one was asked for")
+		return nil, badRange("the server sent several ranges, but one was requested")
 	}
 	cr, e := rangeOf(a)
 	switch {
 	case e != nil && a.ranged:
 		return nil, e
 	case e != nil && part && len(a.header["Content-Range"]) > 0:
-		return nil, badRange("a part came although the whole was asked for")
+		return nil, badRange("the server sent a range, but the whole file was requested")
 	case e != nil, cr == nil:
 		return judgeWhole(req, a)
 	case cr.whole() && (!a.ranged || !part || req.Offset > 0):
 		a.length = cr.length() // the body may have none of its own
 		return judgeWhole(req, a)
 	case !a.ranged:
-		return nil, badRange("a part came although the whole was asked for")
+		return nil, badRange("the server sent a range, but the whole file was requested")
 	}
 	return judgePart(req, a, *cr)
 }
@@ -63,18 +63,18 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 		return nil, nil
 	}
 	if len(values) != 1 {
-		return nil, badRange(fmt.Sprintf("the answer has %d Content-Range headers", len(values)))
+		return nil, badRange(fmt.Sprintf("the response has %d Content-Range headers", len(values)))
 	}
 	cr, ok := parseContentRange(values[0])
 	switch {
 	case !ok || cr.First < 0:
-		return nil, badRange("the answer's Content-Range is no range")
+		return nil, badRange("the response has an invalid Content-Range")
 	case a.length >= 0 && a.length != cr.length():
 		return nil, badRange("Content-Length and Content-Range contradict each other")
 	case a.length < 0 && (a.status != http.StatusPartialContent || encodingOf(a.header) != ""):
 		// It may be everything, or have been encoded on the way, so that the range
 		// counts other bytes.
-		return nil, badRange("the answer does not say how long it is")
+		return nil, badRange("the response has no length")
 	}
 	return &cr, nil
 }
@@ -111,7 +111,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 		return nil, e
 	}
 	if backend.LacksVersion(req.Validator, r.Validator) && !a.conditional {
-		e := badRange("the answer does not say of which version of the content it is")
+		e := badRange("the response has no ETag or Last-Modified to identify the version of the file")
 		e.Err = errUnlabeled
 		return nil, e
 	}
@@ -120,12 +120,12 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	}
 	switch {
 	case cr.First != req.Offset:
-		return nil, badRange(fmt.Sprintf("the answer begins at byte %d, not %d", cr.First, req.Offset))
+		return nil, badRange(fmt.Sprintf("the response starts at byte %d, not %d", cr.First, req.Offset))
 	case req.Length >= 0 && cr.length() > req.Length:
-		return nil, badRange(fmt.Sprintf("the answer has %d bytes where %d were asked for", cr.length(), req.Length))
+		return nil, badRange(fmt.Sprintf("the response has %d bytes, but %d were requested", cr.length(), req.Length))
 	case cr.Total < 0 && req.Size < 0:
 		// More may follow, and only the length of the whole can tell.
-		return nil, badRange("the answer does not say of how many bytes it is a part")
+		return nil, badRange("the response does not state the size of the file")
 	}
 	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true
 	if r.Size = cr.Total; r.Size < 0 {
@@ -143,7 +143,7 @@ func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	}
 	text := fmt.Sprintf("it has %d bytes, not %d", total, req.Size)
 	if req.Validator.ETag != "" && req.Validator.Strong() {
-		return badRange("the answer contradicts an earlier one: " + text)
+		return badRange("the response contradicts an earlier one: " + text)
 	}
 	return backend.Changed(text)
 }

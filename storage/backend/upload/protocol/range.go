@@ -103,7 +103,7 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 		}
 		return r.Failed(errcode.UploadProtocol, "the server answered 308 before it had the chunk, and not how much it has")
 	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
-		return r.Failed(errcode.UploadProtocol, "the server does not take a PUT with Content-Range: %s", answers.StatusText(r.Status))
+		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", answers.StatusText(r.Status))
 	}
 	if r.OK() {
 		return nil
