@@ -201,6 +201,9 @@ func (n *Node) openAccess(self []netip.AddrPort) error {
 			n.cfg.SecretsKeyFile, n.cfg.GossipKeyFile, n.cfg.APITokenFile, n.cfg.TLSKey, n.cfg.File, n.cfg.AuditLog,
 		},
 	}
+	for _, issuer := range n.cfg.Issuers {
+		n.access.Private = append(n.access.Private, issuer.KeysFile, issuer.CAFile, issuer.TokenFile)
+	}
 	if !n.role.foreground {
 		allow, err := config.ParsePrefixes(n.cfg.EgressAllow)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -176,6 +177,20 @@ func TestPods(t *testing.T) {
 	}
 	if objects["PodDisruptionBudget/trial-godwit"] == nil || objects["NetworkPolicy/trial-godwit"] == nil {
 		t.Error("no budget, or no policy")
+	}
+}
+
+func TestTokensOfServiceAccounts(t *testing.T) {
+	objects := render(t, "--values", "godwit/ci/full-values.yaml")
+	file := text(t, objects["ConfigMap/trial-godwit"], "data", "godwit.yaml")
+	pod := fmt.Sprint(at(t, objects["StatefulSet/trial-godwit"], "spec", "template", "spec"))
+	for _, want := range []string{"k8s:", "sso:", "token-file: /etc/godwit/kubernetes/token", "mountPath:/etc/godwit/kubernetes ", "serviceAccountToken:map[path:token]"} {
+		if !strings.Contains(file+pod, want) {
+			t.Errorf("neither the configuration nor the pod has %q", want)
+		}
+	}
+	if got := text(t, objects["ServiceMonitor/trial-godwit"], "spec", "endpoints", 0, "authorization", "credentials", "name"); got != "godwit-monitor" {
+		t.Errorf("Prometheus gets the token in %s", got)
 	}
 }
 

@@ -128,14 +128,10 @@ func (g Guard) identifyStored(ctx context.Context, token string) (who teams.Iden
 		return who, err
 	case !found:
 		return who, errcode.Errorf(errcode.Auth, "the token is unknown or was revoked")
-	case hasExpired(who):
+	case !who.Expires.IsZero() && !time.Now().Before(who.Expires):
 		return who, errcode.Errorf(errcode.Auth, "the token expired at %s", who.Expires.UTC().Format(time.RFC3339))
 	}
 	return who, nil
-}
-
-func hasExpired(who teams.Identity) bool {
-	return !who.Expires.IsZero() && !time.Now().Before(who.Expires)
 }
 
 func (g Guard) identifyOIDC(ctx context.Context, token string) (teams.Identity, error) {
@@ -168,13 +164,13 @@ func (g Guard) find(ctx context.Context, has func(*teams.Snapshot) bool) (bool, 
 // recheck returns why a call in progress must end, or nil.
 func (g Guard) recheck(ctx context.Context, s Session, token, route string) error {
 	who, err := g.identify(ctx, token)
-	switch {
-	case err != nil && hasExpired(s.Identity):
-		return errcode.Errorf(errcode.AuthExpired, "the token has expired during the call")
-	case err != nil:
-		return err
+	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
+		// After this code clients open the stream again, with the token that they have by then.
+		return errcode.Errorf(errcode.AuthExpired, "the token became invalid during the call: %s", e.Message)
 	}
-	_, err = g.decide(ctx, who, []string{s.Namespace}, route)
+	if err == nil {
+		_, err = g.decide(ctx, who, []string{s.Namespace}, route)
+	}
 	return err
 }
 

@@ -58,6 +58,17 @@ config:
   slots: 32
   memory-budget: 256M
 
+# Accepts the tokens of this cluster's service accounts, as the issuer "k8s"; see
+# docs/teams.md. Further issuers go into config.issuers.
+serviceAccountTokens:
+  enabled: false
+  # The field "issuer" of: kubectl get --raw /.well-known/openid-configuration
+  issuer: https://kubernetes.default.svc.cluster.local
+  audience: godwit
+  # The API server serves the keys, and needs its CA and a token. Set it to false
+  # for a public issuer, as with EKS, GKE and AKS.
+  fromAPIServer: true
+
 # Where file:// sources and destinations may lie: a claim that all nodes mount
 # (ReadWriteMany). Without one there is s3:// only.
 files:
@@ -117,6 +128,9 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+  # A Secret whose key "token" has a token of the role monitor. When empty,
+  # Prometheus gets the token that allows everything.
+  tokenSecret: ""
   # A Secret with a certificate for calling (client.pem, client.key), which nodes
   # with tls ask for. That of the nodes themselves when empty.
   clientSecret: ""

@@ -14,6 +14,10 @@ config:
   egress-allow: [10.0.0.0/8]
   channels:
     ops: {webhook: https://ops.example.com/godwit}
+  audit-log: "-"
+  issuers:
+    sso: {url: https://login.example.com, audience: godwit}
+serviceAccountTokens: {enabled: true}
 files: {existingClaim: shared-files}
 persistence: {enabled: true, size: 2Gi, storageClassName: fast}
 service: {type: LoadBalancer, annotations: {example.com/internal: "true"}}
@@ -28,7 +32,7 @@ networkPolicy:
     rules:
       - to: [{ipBlock: {cidr: 0.0.0.0/0}}]
         ports: [{port: 443, protocol: TCP}]
-serviceMonitor: {enabled: true, labels: {release: prometheus}, clientSecret: godwit-client}
+serviceMonitor: {enabled: true, labels: {release: prometheus}, clientSecret: godwit-client, tokenSecret: godwit-monitor}
 prometheusRule: {enabled: true, labels: {release: prometheus}}
 podAnnotations: {example.com/owner: platform}
 podLabels: {team: platform}

@@ -85,6 +85,14 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- range $key := concat (keys $own) (list "name" "advertise" "data-dir" "insecure" "tls-cert" "tls-key" "tls-ca" "file-root") -}}
 {{- if hasKey $.Values.config $key }}{{ fail (printf "config.%s: the chart sets it; look for a value of its own" $key) }}{{ end -}}
 {{- end -}}
+{{- with .Values.serviceAccountTokens -}}
+{{- $issuer := dict "url" .issuer "audience" .audience -}}
+{{- if .fromAPIServer -}}
+{{- $_ := set $issuer "ca-file" "/etc/godwit/kubernetes/ca.crt" -}}
+{{- $_ := set $issuer "token-file" "/etc/godwit/kubernetes/token" -}}
+{{- end -}}
+{{- if .enabled }}{{ $_ := set $own "issuers" (dict "k8s" $issuer) }}{{ end -}}
+{{- end -}}
 {{- toYaml (merge $own .Values.config) -}}
 {{- end -}}
 

@@ -22,8 +22,13 @@ spec:
       scheme: {{ include "godwit.scheme" . }}
       authorization:
         credentials:
+          {{- with .Values.serviceMonitor.tokenSecret }}
+          name: {{ . }}
+          key: token
+          {{- else }}
           name: {{ .Values.keys.existingSecret }}
           key: {{ .Values.keys.token }}
+          {{- end }}
       {{- if .Values.tls.enabled }}
       tlsConfig:
         serverName: {{ include "godwit.fullname" . }}.{{ .Release.Namespace }}.svc

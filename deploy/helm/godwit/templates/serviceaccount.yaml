@@ -7,6 +7,6 @@ metadata:
   {{- with .Values.serviceAccount.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
-# godwit does not call Kubernetes.
+# Only serviceAccountTokens needs a token, and has a volume for it.
 automountServiceAccountToken: false
 {{- end }}

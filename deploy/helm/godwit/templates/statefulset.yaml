@@ -130,6 +130,9 @@ spec:
             {{- if .Values.tls.enabled }}
             - {name: tls, mountPath: /etc/godwit/tls, readOnly: true}
             {{- end }}
+            {{- if and .Values.serviceAccountTokens.enabled .Values.serviceAccountTokens.fromAPIServer }}
+            - {name: kubernetes, mountPath: /etc/godwit/kubernetes, readOnly: true}
+            {{- end }}
             - {name: data, mountPath: /data}
             {{- if .Values.files.existingClaim }}
             - {name: files, mountPath: {{ .Values.files.mountPath | quote }}}
@@ -156,6 +159,16 @@ spec:
         - name: files
           persistentVolumeClaim:
             claimName: {{ .Values.files.existingClaim }}
+        {{- end }}
+        {{- if and .Values.serviceAccountTokens.enabled .Values.serviceAccountTokens.fromAPIServer }}
+        - name: kubernetes
+          projected:
+            defaultMode: 0440
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap:
+                  name: kube-root-ca.crt
+                  items: [{key: ca.crt, path: ca.crt}]
         {{- end }}
         {{- if not .Values.persistence.enabled }}
         - name: data

@@ -1,0 +1,49 @@
+package audit
+
+import (
+	"bytes"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func change(l *Log, id string) {
+	l.Handler(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		From(r.Context()).SetAction("Test", Change)
+		From(r.Context()).AddTarget(id)
+	})).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/", nil))
+}
+
+func TestRotationAndFailure(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit")
+	var logged bytes.Buffer
+	l, err := Open(path, "n1", slog.New(slog.NewTextHandler(&logged, nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	change(l, "first\nline"+strings.Repeat("x", 100*maxText))
+	if err := os.Rename(path, path+".1"); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Reopen(); err != nil {
+		t.Fatal(err)
+	}
+	change(l, "second")
+	for file, want := range map[string]string{path + ".1": "first", path: "second"} {
+		if content, err := os.ReadFile(file); !bytes.Contains(content, []byte(want)) || bytes.Count(content, []byte("\n")) != 1 || len(content) > 2*maxText {
+			t.Errorf("%s has %q, %v", file, content, err)
+		}
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	change(l, "lost")
+	change(l, "lost")
+	if strings.Count(logged.String(), "level=ERROR") != 1 {
+		t.Errorf("lost lines must be reported once:\n%s", &logged)
+	}
+}
