@@ -9,6 +9,7 @@ import (
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
 	"godwit/actors/record"
+	"godwit/transfer/link"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -23,6 +24,9 @@ func (s *System) batches() *sets.Batches {
 				if why := cfg.Shortage(t); why != "" {
 					return why
 				}
+			}
+			if d := link.DecideOwn(t, cfg.Links.Now()); d.Pause != "" {
+				return d.Message
 			}
 			if d := cfg.Links.Decide(places.Host(t.RemoteURL()), t); d.Pause != "" {
 				return d.Message

@@ -31,8 +31,8 @@ func (cr *creator) Create(ctx context.Context, spec request.Spec, start bool) (s
 	return cr.createWithinQuota(ctx, spec, start, false)
 }
 
-// Replace is Create where a download that exists, and does not run, takes over
-// what is asked for.
+// Replace is Create where a transfer that exists, and does not run, takes over what is asked for. An
+// upload must send the same content in the same way.
 func (cr *creator) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
 	snap, _, err := cr.createWithinQuota(ctx, spec, start, true)
 	return snap, err

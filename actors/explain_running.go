@@ -63,6 +63,8 @@ func (r explainRunning) limit(s *transfer.State) string {
 	upload := s.Spec.Direction == request.Upload
 	server := "the server " + r.Host + " or the network path to it"
 	switch {
+	case r.Limit == fetch.Rate && s.Spec.RateSchedule != "":
+		return "its own rate schedule " + s.Spec.RateSchedule + " (--limit-rate)"
 	case r.Limit == fetch.Rate:
 		return "its own rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
 	case r.Limit == fetch.Link && r.Link == "":

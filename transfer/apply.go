@@ -213,10 +213,6 @@ func (m *machine) active() bool {
 	return m.Phase == PhaseRunning || m.Phase == PhaseVerifying || m.Phase == PhaseCompleting
 }
 
-func (m *machine) sourceCount() int { return 1 + len(m.Spec.Mirrors) }
-
-func (m *machine) nextSource() { m.SourceIndex = (m.SourceIndex + 1) % m.sourceCount() }
-
 // queue makes the transfer wait for a slot.
 func (m *machine) queue(notBefore time.Time) {
 	if m.Phase != PhaseQueued {
@@ -349,7 +345,7 @@ func (m *machine) removeAll(garbage []UploadRef) {
 // end sets a terminal phase. Uploads to remove are recorded before they are removed.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
-	m.Phase, m.Err, m.Finished = p, err, m.c.Now
+	m.Phase, m.Err, m.Finished = p, m.withDroppedSources(err), m.c.Now
 	m.stopWaiting()
 	m.Pauses, m.CancelWanted = nil, false
 	m.clearAttention()

@@ -141,7 +141,8 @@ func (m *machine) onRetry() *errcode.Error {
 			m.Failures = 1 // without retries, the next start decides whether stored bytes are of use
 		}
 		m.retrySource()
-		m.Session.Sent = false // whoever retries it has looked
+		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop) // a mirror may have caught up
+		m.Session.Sent = false                                             // whoever retries it has looked
 		m.Answer, m.AnswerSize = nil, 0
 		m.Started, m.Finished = time.Time{}, time.Time{}
 		// A search for a lost upload may be running.

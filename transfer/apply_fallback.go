@@ -24,6 +24,8 @@ const (
 	FallbackConnections FallbackKind = "CONNECTIONS"
 	// FallbackDownload moves the content through the node, because the server does not copy it.
 	FallbackDownload FallbackKind = "DOWNLOAD"
+	// FallbackDropped uses the other sources, because this one has the wrong content.
+	FallbackDropped FallbackKind = "DROPPED"
 )
 
 // Fallback is a limitation of a source that the transfer has adapted to.
@@ -41,6 +43,9 @@ type Fallback struct {
 func (f Fallback) String() string {
 	if f.Kind == FallbackDownload {
 		return "the data passes through the node, because the server does not copy it: " + f.Reason
+	}
+	if f.Kind == FallbackDropped {
+		return fmt.Sprintf("source %d is not used any more, because it has the wrong content: %s", f.Source+1, f.Reason)
 	}
 	if f.Kind == FallbackWhole {
 		return "the download uses a single request, because range requests fail: " + f.Reason

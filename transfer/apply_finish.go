@@ -45,11 +45,14 @@ func (m *machine) verified(ev Digested) {
 	m.publish()
 }
 
-// mismatched handles content with a wrong checksum. The transfer fails, unless its bytes may come
-// from different versions: then it starts again.
+// mismatched handles content with a wrong checksum. Its source is dropped, unless the bytes may come
+// from different versions: then the transfer starts again.
 func (m *machine) mismatched(err *errcode.Error) {
 	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= maxChanges {
-		m.end(PhaseFailed, err)
+		if m.Gen.Source != sourceReplaced {
+			m.SourceIndex = m.Gen.Source
+		}
+		m.dropSource(err, true)
 		return
 	}
 	// The bytes came from different versions, or another transfer has received different content.
@@ -159,7 +162,7 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 // mayRetryRefusal reports whether to retry after a refusal in the middle of the content: there is
 // no mirror, and the status is not one that pauses the transfer.
 func (m *machine) mayRetryRefusal(err *errcode.Error) bool {
-	return m.Spec.Retries > 0 && m.sourceCount() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
+	return m.Spec.Retries > 0 && m.usableSources() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
 }
 
 // onSourceFailed handles a failed request when no other one is running.
@@ -172,7 +175,7 @@ func (m *machine) onSourceFailed(err *errcode.Error) {
 			m.offline(err)
 			return
 		}
-		m.retryLater(err, m.Spec.Retries)
+		m.retrySources(err)
 	default:
 		m.onRefused(err)
 	}
@@ -240,7 +243,7 @@ func (m *machine) noteProgress() {
 func (m *machine) onRefused(err *errcode.Error) {
 	m.SourcesTried++
 	switch {
-	case m.SourcesTried < m.sourceCount():
+	case m.SourcesTried < m.usableSources():
 		m.Err = err
 		m.nextSource()
 		m.do(Halt{})

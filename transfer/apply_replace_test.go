@@ -96,8 +96,9 @@ func TestReplaceIsForDownloadsAtRest(t *testing.T) {
 		}
 	}
 	s := stoppedDownload()
-	s.Spec.Direction = request.Upload
-	if _, _, err := Apply(s, Replace{Spec: s.Spec}, Context{}); err == nil || err.Code != errcode.State {
+	upload := s.Spec
+	upload.Direction = request.Upload
+	if _, _, err := Apply(s, Replace{Spec: upload}, Context{}); err == nil || err.Code != errcode.State {
 		t.Errorf("an upload: %v", err)
 	}
 }

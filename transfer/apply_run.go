@@ -133,7 +133,7 @@ func (m *machine) onOpened(ev Opened) {
 	}
 	m.answeredWhole(&ev)
 	if err := m.checkDeclaredSize(ev.Size); err != nil {
-		m.end(PhaseFailed, err)
+		m.dropSource(err, false)
 		return
 	}
 	if err := m.checkRandomAccess(&ev); err != nil {
@@ -170,7 +170,7 @@ func (m *machine) onSameContent(ev Opened) {
 		if m.Gen.Source == sourceReplaced {
 			m.Gen.Source = m.SourceIndex
 		}
-		if ev.Offset > 0 && !ev.Validator.Strong() {
+		if ev.Offset > 0 && !ev.Validator.Strong() || m.Gen.Source != m.SourceIndex {
 			m.Gen.Mixed = true // nothing says that it is the same version
 		}
 		if ev.Offset == 0 {
@@ -202,9 +202,9 @@ func (m *machine) onOtherContent(ev Opened, wasPage bool) {
 		m.fetchOrBegin()
 	case (ev.Response.Page() && !wasPage || ev.Page == webpage.Warn && m.Gen.Warning == nil) && m.Gen.Ledger.Count() > 0:
 		m.onRefused(remote.PageError(ev.Response.StatusCode))
-	case mirror:
-		m.retryLater(errcode.Errorf(errcode.SourceChanged, "a mirror serves a different file than the first source"), m.Spec.Retries)
-	case otherCopy && !replaced && !m.hasFailedTooOften():
+	case mirror && !m.leavesFirstSource():
+		m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror serves a different file than the first source"))
+	case otherCopy && !replaced && !mirror && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.OtherCopy, "the server reports a different ETag for the same file"), m.Spec.Retries)
 	default:
 		m.onChanged(&ev)
@@ -417,7 +417,7 @@ func (m *machine) onEnded(ev Ended) {
 	m.Gen.Plan.Size = ev.Size
 	m.warnIfShort(m.Gen.Plan.Size, ev.ReportedSize)
 	if err := m.checkDeclaredSize(ev.Size); err != nil {
-		m.end(PhaseFailed, err)
+		m.dropSource(err, true)
 		return
 	}
 	m.do(Halt{})

@@ -41,7 +41,10 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 		m.Spec.Cost = *ev.Cost
 	}
 	if ev.RateLimit != nil {
-		m.Spec.RateLimit = *ev.RateLimit
+		m.Spec.RateLimit, m.Spec.RateSchedule = *ev.RateLimit, ""
+	}
+	if ev.RateSchedule != "" {
+		m.Spec.RateLimit, m.Spec.RateSchedule = 0, ev.RateSchedule
 	}
 	if ev.Start != nil {
 		m.Spec.Start = *ev.Start
@@ -95,7 +98,7 @@ func (m *machine) checkChange(url *string, headers *[]remote.Header, network *re
 // transfers.
 func (u *Update) onlyJoins() bool {
 	return u.CompletionGroup != nil && !u.changesRequest() &&
-		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.Start == nil && u.WhileAttached == nil && u.Group == nil
+		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
 }
 
 func (u *Update) changesRequest() bool {
@@ -148,11 +151,12 @@ func (m *machine) sourcesReplaced() {
 	}
 }
 
-// onReplace continues with another spec for the same destination.
+// onReplace continues with another spec for the same destination. An upload takes only the options
+// that [request.Spec.WithOptionsOf] names.
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
-	case m.uploads() || spec.Direction != request.Download:
-		return m.conflict("replace", "only the request of a download can be replaced")
+	case spec.Direction != m.Spec.Direction:
+		return m.conflict("replace", "a download cannot become an upload, nor the reverse")
 	case m.Phase.Terminal() && m.Phase != PhaseFailed || m.Purging:
 		return m.conflict("replace", "it has ended")
 	case !spec.DestinationAccount.S3.SameServer(m.Spec.DestinationAccount.S3):
@@ -160,11 +164,27 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	case m.active():
 		return m.conflict("replace", "pause it first")
 	}
+	if m.uploads() {
+		m.Spec = m.Spec.WithOptionsOf(&spec)
+	} else {
+		m.replaceDownload(spec, nonce)
+	}
+	m.persist()
+	if m.Phase == PhaseQueued {
+		m.do(Queue{NotBefore: m.NotBefore})
+	}
+	return nil
+}
+
+func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	old, digests := m.Spec, m.Digests()
 	spec.ID, spec.Destination, spec.Site = old.ID, old.Destination, old.Site
 	m.Spec = spec
 	if spec.Source != old.Source || !slices.Equal(spec.Mirrors, old.Mirrors) {
 		m.sourcesReplaced()
+	}
+	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
+		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
 	// An object that was begun keeps its headers.
 	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || m.Gen.ServerSide && !m.allowsServerSide() {
@@ -176,11 +196,6 @@ func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	if !m.MaybeBegun { // else the upload is found by the old one
 		m.Nonce = nonce
 	}
-	m.persist()
-	if m.Phase == PhaseQueued {
-		m.do(Queue{NotBefore: m.NotBefore})
-	}
-	return nil
 }
 
 // sameFile reports whether equal validators of two specs mean equal content. Many servers make

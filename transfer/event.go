@@ -32,8 +32,8 @@ type (
 	// Purge deletes an ended transfer and the bytes that a failed one has kept. With a time it
 	// does nothing if the transfer ended later.
 	Purge struct{ EndedBefore time.Time }
-	// Replace replaces the spec of a download that does not run, except id and destination. Nonce
-	// is that of a new transfer with this spec.
+	// Replace replaces the spec of a download that does not run, except id and destination, or the
+	// options of an upload that leave its content alone. Nonce is that of a new transfer with this spec.
 	Replace struct {
 		Spec  request.Spec
 		Nonce string
@@ -51,10 +51,12 @@ type (
 		AppendHeaders []remote.Header
 		Network       *remote.Network
 
-		Priority  *request.Priority
-		Cost      *request.CostPolicy
-		RateLimit *int64
-		Start     *time.Time
+		Priority *request.Priority
+		Cost     *request.CostPolicy
+		// RateLimit and RateSchedule replace each other; "" leaves the schedule to RateLimit.
+		RateLimit    *int64
+		RateSchedule string
+		Start        *time.Time
 		// WhileAttached is as in Spec.
 		WhileAttached *bool
 		// Group is the new transfer group, CompletionGroup the new completion group; "" for none.

@@ -73,7 +73,8 @@ func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 			if s.SourceIndex != 0 {
 				t.Errorf("%s: it has turned to a mirror", code)
 			}
-			for try, want := range []Phase{PhaseQueued, PhaseQueued, PhaseFailed} {
+			// The turn to the mirror is no retry.
+			for try, want := range []Phase{PhaseQueued, PhaseQueued, PhaseQueued, PhaseFailed} {
 				if s, _, _ = Apply(s, failed, Context{}); s.Phase != want {
 					t.Errorf("%s, %T %d: %s, want %s", code, failed, try, s.Phase, want)
 				}

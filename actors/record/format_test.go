@@ -17,6 +17,13 @@ func TestFormatOfDeclaredChecksums(t *testing.T) {
 	}
 }
 
+// Readers of format 3 would run a transfer without its rate schedule.
+func TestFormatOfRateSchedule(t *testing.T) {
+	if got := formatOf(&recordpb.Transfer{Spec: &recordpb.Spec{LimitRateSchedule: "08:00,1M"}}); got != 4 {
+		t.Errorf("format %d", got)
+	}
+}
+
 // Readers of format 3 would fail a transfer with a scheme that they do not know.
 func TestFormatOfSchemes(t *testing.T) {
 	for _, c := range []struct {

@@ -176,14 +176,19 @@ func hasAccount(m *recordpb.Spec) bool {
 	return m.GetSourceAccount() != nil || m.GetDestinationAccount() != nil
 }
 
-// accountMark precedes a sealed message that has a template with an account. No message begins with
-// this byte, so older versions refuse the message instead of ignoring the account.
+// hasNewOption reports whether a spec has an option that older versions must not ignore.
+func hasNewOption(m *recordpb.Spec) bool {
+	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize()
+}
+
+// accountMark precedes a sealed message that has a template with such an option. No message begins
+// with this byte, so older versions refuse the message instead of ignoring the option.
 const accountMark = "\x00"
 
 // marshalTemplate encodes a message that contains templates, which may be nil.
 func marshalTemplate(m proto.Message, templates ...*recordpb.Spec) ([]byte, error) {
 	var mark []byte
-	if slices.ContainsFunc(templates, hasAccount) {
+	if slices.ContainsFunc(templates, hasNewOption) {
 		mark = []byte(accountMark)
 	}
 	return proto.MarshalOptions{}.MarshalAppend(mark, m)

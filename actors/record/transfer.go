@@ -38,7 +38,7 @@ const (
 func formatOf(body proto.Message) uint32 {
 	switch b := body.(type) {
 	case *recordpb.Transfer:
-		if hasAccount(b.GetSpec()) || b.GetSpec().GetTotalRate() != "" || b.GetSpec().GetIgnoreSize() {
+		if hasNewOption(b.GetSpec()) {
 			return NewestFormat
 		}
 		// Older versions would ignore that an upload is in place, and rename or send it again.

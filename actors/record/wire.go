@@ -94,7 +94,7 @@ func wireUpdate(id string, ev *transfer.Update, sealer Sealer) (*clusterpb.Updat
 		HasSource: ev.Source != nil, HasHeaders: ev.Headers != nil,
 		SetHeaders: len(ev.SetHeaders) > 0, AppendHeaders: len(ev.AppendHeaders) > 0, RemoveHeaders: ev.RemoveHeaders,
 		HasNetwork: ev.Network != nil,
-		Priority:   (*string)(ev.Priority), Cost: (*string)(ev.Cost), RateLimit: ev.RateLimit,
+		Priority:   (*string)(ev.Priority), Cost: (*string)(ev.Cost), RateLimit: ev.RateLimit, RateSchedule: ev.RateSchedule,
 		Group: ev.Group, CompletionGroup: ev.CompletionGroup, WhileAttached: ev.WhileAttached,
 	}
 	if ev.Start != nil {
@@ -147,7 +147,7 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 		return nil, err
 	}
 	ev := transfer.Update{
-		Priority: (*request.Priority)(u.Priority), Cost: (*request.CostPolicy)(u.Cost), RateLimit: u.RateLimit,
+		Priority: (*request.Priority)(u.Priority), Cost: (*request.CostPolicy)(u.Cost), RateLimit: u.RateLimit, RateSchedule: u.GetRateSchedule(),
 		Group: u.Group, CompletionGroup: u.CompletionGroup, WhileAttached: u.WhileAttached,
 		RemoveHeaders: u.GetRemoveHeaders(),
 	}

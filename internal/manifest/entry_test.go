@@ -210,11 +210,11 @@ func TestMetalinks(t *testing.T) {
 		<url type="http" preference="1">http://m/a</url><url type="http" preference="90">http://h/a</url>
 		</resources></file></files></metalink>`, "http://h/a|http://m/a|ftp://f/a >x/a sha256:SHA256HEX 7")
 	var urls strings.Builder
-	for n := 30; n > 0; n-- {
+	for n := 300; n > 0; n-- {
 		fmt.Fprintf(&urls, `<url priority="%d">http://m%[1]d/a</url>`, n)
 	}
 	got, err := parse(`<metalink><file name="a">` + urls.String() + `</file></metalink>`)
-	if err != nil || got[0].URL != "http://m1/a" || len(got[0].Mirrors) != 16 || got[0].Mirrors[15] != "http://m17/a" {
+	if err != nil || got[0].URL != "http://m1/a" || len(got[0].Mirrors) != 255 || got[0].Mirrors[254] != "http://m256/a" {
 		t.Errorf("%s, %v", summary(got), err)
 	}
 }

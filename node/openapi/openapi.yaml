@@ -2865,7 +2865,7 @@ components:
       additionalProperties: false
       properties:
         replace:
-          description: A download of this id that has not completed takes over what is asked for now, while it does not run, and goes on with the bytes it has if the content is the same. It is not started or resumed by that.
+          description: A download of this id that has not completed takes over what is asked for now, while it does not run, and goes on with the bytes it has if the content is the same. An upload does so if it sends the same content in the same way. The transfer is not started or resumed by that.
           type: boolean
         start:
           description: False leaves it IDLE; true when absent.
@@ -4913,6 +4913,9 @@ components:
           description: Bytes a second; 0 is no limit.
           format: int64
           type: string
+        limitRateSchedule:
+          description: Rates by time of day in place of limit_rate, such as "08:00,1M 19:00,off", in the time zone of the node. The rate 0 pauses the transfer.
+          type: string
         method:
           description: When empty GET; for an upload PUT, or POST for a form and the protocol post.
           type: string
@@ -5131,7 +5134,10 @@ components:
         id:
           type: string
         limitRate:
+          description: A rate removes the schedule, and a schedule removes the rate.
           format: int64
+          type: string
+        limitRateSchedule:
           type: string
         network:
           $ref: '#/components/schemas/Network'

@@ -96,6 +96,9 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	case m.GetDigest() != "" && m.GetDigest() != "sha256" && (m.GetDigest() != "sha384" || m.GetChecksums().GetSha384() == ""):
 		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.digest", Message: "the only digest is sha256"}
 	}
+	if e := link.CheckSchedule(m.GetLimitRateSchedule()); e != nil {
+		return WithField(e, "transfer.")
+	}
 	if e := expressibleUpload(m); e != nil {
 		return e
 	}

@@ -171,6 +171,7 @@ func SyncReasons(s *tree.State, run *tree.Run) []string {
 			add(true, "%s", strings.TrimSpace("Error: "+run.Err.Text()+". "+run.Err.Code.AdviceFor(run.Err.Message)))
 		}
 		add(!run.Status.Ended() && s.Spec.Template.RateLimit > 0, "The run is limited to %d bytes per second.", s.Spec.Template.RateLimit)
+		add(!run.Status.Ended() && s.Spec.Template.RateSchedule != "", "The run is limited by the schedule %s.", s.Spec.Template.RateSchedule)
 	}
 	add(s.Queued, "Another run starts as soon as possible.")
 	add(!s.NextRun.IsZero(), "The next scheduled run is at %s.", s.NextRun.UTC().Format(time.RFC3339))

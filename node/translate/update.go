@@ -1,12 +1,14 @@
 package translate
 
 import (
+	"cmp"
 	"net/textproto"
 
 	pb "godwit/protos/godwit/v1"
 	"godwit/transfer"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
+	"godwit/transfer/link"
 	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
@@ -14,7 +16,7 @@ import (
 
 // ToUpdate reads what a user wants changed.
 func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
-	ev := transfer.Update{Source: m.Url, RateLimit: m.LimitRate, WhileAttached: m.WhileAttached, Group: m.Group}
+	ev := transfer.Update{Source: m.Url, RateLimit: m.LimitRate, RateSchedule: m.GetLimitRateSchedule(), WhileAttached: m.WhileAttached, Group: m.Group}
 	if m.GetGroup() != "" {
 		if e := request.CheckGroupName(m.GetGroup(), "group"); e != nil {
 			return ev, e
@@ -91,6 +93,7 @@ func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	if ev.RateLimit != nil {
 		like.RateLimit = *ev.RateLimit
 	}
+	like.RateSchedule = ev.RateSchedule
 	_, e := request.Normalize(like)
-	return ev, e
+	return ev, cmp.Or(e, link.CheckSchedule(ev.RateSchedule))
 }

@@ -76,7 +76,8 @@ type Response struct {
 	Length int64
 	// Ranges tells that the server serves ranges of this content.
 	Ranges bool
-	// Stored: the body comes from a store of this node, not from the server.
+	// Stored: the body comes from a store of this node, not from the server. A body that has both
+	// updates the field with each read.
 	Stored bool
 	// Exact: the body begins at Offset for certain. Some servers only say so.
 	Exact bool

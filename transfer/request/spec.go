@@ -118,6 +118,8 @@ type Spec struct {
 	Connections int `option:"connections"`
 	// RateLimit is in bytes a second, 0 for none.
 	RateLimit int64
+	// RateSchedule has rates by time in place of RateLimit, "" for none. Package link reads it.
+	RateSchedule string `option:"limit_rate_schedule"`
 	// TotalRate is a rate or a schedule, as link.ParseTimetable reads it, for the sum of the
 	// namespace's transfers with the same TotalRate and TotalRateKey; "" for none.
 	TotalRate    string `option:"total_rate"`
@@ -166,7 +168,10 @@ func (s *Spec) HasAccount() bool { return !s.SourceAccount.IsZero() || !s.Destin
 
 // HasRateLimit reports whether the user has limited the rate, so that the bytes must pass through the
 // transfer's own connections.
-func (s *Spec) HasRateLimit() bool { return s.RateLimit > 0 || s.TotalRate != "" }
+func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" }
+
+// HasOwnRate reports whether the transfer has a rate limit of its own, now or at other times.
+func (s *Spec) HasOwnRate() bool { return s.RateLimit > 0 || s.RateSchedule != "" }
 
 // HasChecksum reports whether a digest is declared, so that wrong content is found in the end.
 func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }

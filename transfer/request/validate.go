@@ -15,8 +15,14 @@ import (
 	"godwit/transfer/remote"
 )
 
+// LeastRate is the lowest rate limit in bytes per second.
+const LeastRate = 1 << 10
+
 // MaxMirrors is the number of mirrors that a download may have.
-const MaxMirrors = 16
+const MaxMirrors = 255
+
+// maxMirrorBytes bounds the URLs of all mirrors together, which each write of a record repeats.
+const maxMirrorBytes = 128 << 10
 
 // Bounds of a Spec. Bytes unless said otherwise.
 const (
@@ -26,7 +32,6 @@ const (
 	leastS3Part    = 5 << 20
 	mostPartSize   = 5 << 30
 	maxConnections = 64
-	leastRate      = 1 << 10
 	maxRetries     = 1000
 	maxLabels      = 32
 	maxLabelKey    = 63
@@ -90,8 +95,8 @@ func normalizeEnds(s *Spec) *errcode.Error {
 		return err
 	}
 	s.Source, s.Destination = from, near.String()
-	if len(s.Mirrors) > MaxMirrors {
-		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors", MaxMirrors)
+	if len(s.Mirrors) > MaxMirrors || len(strings.Join(s.Mirrors, "")) > maxMirrorBytes {
+		return errcode.Invalid(errcode.URLInvalid, "mirrors", "a download has at most %d mirrors, with %d bytes of URLs", MaxMirrors, maxMirrorBytes)
 	}
 	s.Mirrors = slices.Clone(s.Mirrors)
 	for i, mirror := range s.Mirrors {
@@ -183,8 +188,10 @@ func checkNumbers(s *Spec) *errcode.Error {
 			least, int64(mostPartSize), s.PartSize)
 	case s.Connections < 0 || s.Connections > maxConnections:
 		return errcode.Invalid(errcode.Connections, "connections", "the number of connections must be 0 to %d, not %d", maxConnections, s.Connections)
-	case s.RateLimit != 0 && s.RateLimit < leastRate:
-		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", leastRate, s.RateLimit)
+	case s.RateLimit != 0 && s.RateLimit < LeastRate:
+		return errcode.Invalid(errcode.Rate, "rate_limit", "the rate must be 0 or at least %d bytes per second, not %d", LeastRate, s.RateLimit)
+	case s.RateLimit != 0 && s.RateSchedule != "":
+		return errcode.Invalid(errcode.Rate, "rate_limit", "give a rate or a schedule, not both")
 	case s.IgnoreSize && (s.RandomAccess || s.ContinueFrom != ""):
 		return errcode.Invalid(errcode.Field, "ignoreSize", "--ignore-size reads a file from its start, so it excludes --continue and --random-access")
 	case s.RandomAccess && s.Direction == Upload:

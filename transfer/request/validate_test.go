@@ -84,7 +84,9 @@ func TestNormalizeRefuses(t *testing.T) {
 	}{
 		{func(s *Spec) { s.Source = "" }, "source", errcode.URLEmpty},
 		{func(s *Spec) { s.Mirrors = []string{"http://u:" + canary + "@h/"} }, "mirrors", errcode.URLUserinfo},
-		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/"}, 17) }, "mirrors", errcode.URLInvalid},
+		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/"}, MaxMirrors+1) }, "mirrors", errcode.URLInvalid},
+		{func(s *Spec) { s.Mirrors = slices.Repeat([]string{"http://h/" + strings.Repeat("a", 8000)}, 17) }, "mirrors", errcode.URLInvalid},
+		{func(s *Spec) { s.RateLimit, s.RateSchedule = 1<<20, "08:00,1M" }, "rate_limit", errcode.Rate},
 		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\r\nY: z"}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\x00"}} }, "headers", errcode.HeaderValue},
 		{func(s *Spec) { s.Headers = []remote.Header{{Name: "X", Value: canary + "\xff"}} }, "headers", errcode.HeaderValue},

@@ -108,7 +108,7 @@ func (s *Spec) Rules(run int64, started time.Time) *Rules {
 // file only if the entry has a destination. It has no rate limit.
 func (s *Spec) File(id string, e *Entry) (request.Spec, *errcode.Error) {
 	f := below(s.Template, e.Path)
-	f.ID, f.RateLimit, f.IfExists = namespace.Plain(id), 0, request.IfExistsFail
+	f.ID, f.RateLimit, f.RateSchedule, f.IfExists = namespace.Plain(id), 0, "", request.IfExistsFail
 	f.RemoteTime = f.Direction == request.Download
 	if e.Destination != nil {
 		f.IfExists = request.IfExistsOverwrite
@@ -175,7 +175,7 @@ func normalizeTemplate(t *request.Spec) *errcode.Error {
 		t.Group != "" || t.CompletionGroup != "" || !t.Start.IsZero() || len(t.Body) > 0 || t.BodySource != "" || t.Method != "" ||
 		t.IfExists != "" || len(t.Recoverable) > 0 || t.Resolver.URL != "" || len(t.Notifications) > 0 || !reflect.ValueOf(t.Outgoing).IsZero():
 		return errcode.Invalid(errcode.Field, "", "the template of a sync has only source, destination, their headers and network settings, "+
-			"objectHeaders, priority, costPolicy, limitRate, totalRate, connections, partSize, ignoreSize, retries and labels")
+			"objectHeaders, priority, costPolicy, limitRate, limitRateSchedule, totalRate, connections, partSize, ignoreSize, retries and labels")
 	}
 	t.Source, t.Destination, t.Size = source.String(), destination.String(), content.UnknownSize
 	t.Direction = request.DirectionTo(t.Destination)

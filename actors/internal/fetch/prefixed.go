@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"godwit/storage"
 	"godwit/storage/backend"
+	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 )
 
@@ -22,11 +24,16 @@ type Prefixed struct {
 	Name  string
 	// HasChecksum: a declared checksum will be checked in the end.
 	HasChecksum bool
+	// Owned: the stored bytes are replaced by the result, which must therefore begin with them.
+	Owned bool
 
 	// size is how many bytes are read from the store; answer is the source's response for the
 	// whole content.
 	size   int64
 	answer backend.Response
+	// single: two responses may have different versions, so one response must both confirm the stored
+	// bytes and deliver the rest.
+	single bool
 }
 
 // Confirm compares the end of the stored bytes with the source, if there are any after the offset
@@ -46,9 +53,14 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 		return false, err
 	}
 	defer func() { _ = answer.Body.Close() }()
-	resumable := answer.Ranges && (answer.Validator.Strong() || p.HasChecksum)
-	if !resumable || answer.Offset != req.Offset || answer.Size < info.Size {
+	if answer.Size >= 0 && answer.Size < info.Size {
 		return false, nil
+	}
+	if answer.Offset != req.Offset { // all bytes come again, and are compared then
+		if p.Owned {
+			p.size, p.single = info.Size, true
+		}
+		return p.Owned, nil
 	}
 	theirs, err := io.ReadAll(io.LimitReader(answer.Body, length))
 	if err != nil {
@@ -64,6 +76,7 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 		return false, err
 	}
 	p.size, p.answer = info.Size, *answer
+	p.single = !answer.Ranges || answer.Size < 0 || !answer.Validator.Strong() && !p.HasChecksum
 	return true, nil
 }
 
@@ -71,6 +84,9 @@ func (p *Prefixed) Confirm(ctx context.Context, req backend.Request) (bool, erro
 func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	if req.Offset >= p.size {
 		return p.Backend.Open(ctx, req)
+	}
+	if p.single {
+		return p.openSingle(ctx, req)
 	}
 	stored, _, err := p.Store.Open(ctx, p.Name, req.Offset)
 	if err != nil {
@@ -86,4 +102,58 @@ func (p *Prefixed) Open(ctx context.Context, req backend.Request) (*backend.Resp
 		io.Closer
 	}{io.LimitReader(stored, answer.Length), stored}
 	return &answer, nil
+}
+
+// openSingle returns the whole content: the stored bytes, and a response that overlaps their end.
+func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backend.Response, error) {
+	req.Whole, req.Offset, req.Length = false, max(0, p.size-comparedBytes), content.UnknownSize
+	answer, err := p.Backend.Open(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	stored, _, err := p.Store.Open(ctx, p.Name, 0)
+	if err != nil {
+		_ = answer.Body.Close()
+		return nil, err
+	}
+	answer.Body = &overlapped{response: answer, source: answer.Body, stored: stored, start: answer.Offset, end: p.size}
+	answer.Stored, answer.Offset, answer.Length, answer.Ranges = true, 0, answer.Size, false
+	return answer, nil
+}
+
+// overlapped reads stored bytes up to start, and from there on a source whose bytes must equal the
+// stored ones up to end.
+type overlapped struct {
+	response       *backend.Response
+	source, stored io.ReadCloser
+	at, start, end int64
+	ours           []byte
+}
+
+// Read implements io.Reader.
+func (o *overlapped) Read(p []byte) (n int, err error) {
+	defer func() { o.at += int64(n) }()
+	switch o.response.Stored = o.at < o.start; {
+	case o.response.Stored:
+		if n, err = io.ReadFull(o.stored, p[:min(int64(len(p)), o.start-o.at)]); err != nil {
+			return 0, errNotTheBeginning()
+		}
+		return n, nil
+	case o.at >= o.end:
+		return o.source.Read(p)
+	}
+	n, err = o.source.Read(p[:min(int64(len(p)), o.end-o.at)])
+	o.ours = slices.Grow(o.ours[:0], n)[:n]
+	_, unreadable := io.ReadFull(o.stored, o.ours)
+	if unreadable != nil || !bytes.Equal(o.ours, p[:n]) || err == io.EOF && o.at+int64(n) < o.end { //nolint:errorlint // a wrapped EOF is a broken connection
+		return 0, errNotTheBeginning()
+	}
+	return n, err
+}
+
+// Close implements io.Closer.
+func (o *overlapped) Close() error { return errors.Join(o.source.Close(), o.stored.Close()) }
+
+func errNotTheBeginning() error {
+	return errcode.Errorf(errcode.DestExists, "the existing file is not the beginning of the content")
 }

@@ -15,9 +15,7 @@ import (
 // firstBytes are the first bytes of the content that another program has stored.
 type firstBytes struct {
 	*fetch.Prefixed
-	// owned: they are at the destination, and must not be replaced by other content.
-	owned bool
-	log   *slog.Logger
+	log *slog.Logger
 }
 
 // firstBytes sets the source of the next requests, which reads the first bytes from the store if
@@ -29,9 +27,9 @@ func (t *job) firstBytes() firstBytes {
 	if !t.state.UsesFirstBytes() || store == nil {
 		return firstBytes{}
 	}
-	p := &fetch.Prefixed{Backend: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum()}
+	p := &fetch.Prefixed{Backend: t.source, Store: store, Name: places.Name(spec.ContinueFrom), HasChecksum: spec.HasChecksum(), Owned: spec.ContinuesDestination()}
 	t.source = p
-	return firstBytes{Prefixed: p, owned: spec.ContinuesDestination(), log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
+	return firstBytes{Prefixed: p, log: t.cfg.Logger.With(slog.String("transfer", t.ID))}
 }
 
 // confirm checks whether the source has the same first bytes. It returns an event if the request
@@ -50,7 +48,7 @@ func (f firstBytes) confirm(ctx context.Context, req *backend.Request) transfer.
 	switch {
 	case confirmed:
 		req.Whole = false
-	case f.owned:
+	case f.Owned:
 		return transfer.StoreFailed{Exists: true, Err: &errcode.Error{
 			Code: errcode.DestExists, Message: "the destination exists, and the server does not confirm that it is the beginning of the file",
 		}}

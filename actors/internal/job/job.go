@@ -351,7 +351,7 @@ func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 		t.Queue(transfer.Persist{}) // beforeEnd there are bytes
 	}
 	t.reviewTrial()
-	t.run.Limit(t.state.Spec.RateLimit)
+	t.limitRate()
 	if err == nil && t.changed() {
 		t.publish(ctx)
 	}

@@ -55,6 +55,9 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 		why := "it is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
 	}
+	if own := link.DecideOwn(spec, now); own.Pause != "" {
+		return own
+	}
 	return c.Links.Decide(places.Host(s.SourceURL()), spec)
 }
 
@@ -90,10 +93,13 @@ func (t *job) attached(now time.Time) bool {
 	return !t.state.Waits() && min(now.Sub(t.state.Created), now.Sub(t.Gained)) < attachTimeout
 }
 
-// checkLinks pauses a running transfer if it may not run any more.
+// limitRate applies the transfer's own rate limit, which may depend on the time.
+func (t *job) limitRate() { t.run.Limit(link.OwnRate(&t.state.Spec, t.cfg.Links.Now())) }
+
+// checkLinks pauses a running transfer if it may not run any more, and follows its rate schedule.
 func (t *job) checkLinks(ctx actor.Context) {
-	if t.state.Phase == transfer.PhaseRunning {
-		t.mustWait(ctx)
+	if t.state.Phase == transfer.PhaseRunning && !t.mustWait(ctx) {
+		t.limitRate()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"godwit/actors/record"
 	"godwit/transfer"
 	"godwit/transfer/errcode"
+	"godwit/transfer/request"
 )
 
 // Requests of users, and the answer to the request for a slot.
@@ -90,7 +91,7 @@ func (t *job) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID
 	other := places.IsOtherServer(t.state.Spec.Site, msg.State.Spec.Site)
 	same := !other && record.SameSpec(&msg.State.Spec, &t.state.Spec)
 	switch {
-	case !same && msg.Replace && !other:
+	case !same && msg.Replace && !other && t.mayTake(&msg.State.Spec):
 		t.command(ctx, &message.Command{ID: t.ID, Event: transfer.Replace{Spec: msg.State.Spec, Nonce: msg.State.Nonce}}, sender)
 	case !same:
 		ctx.Send(sender, &message.Result{Err: record.IDConflict(t.ID)})
@@ -111,4 +112,14 @@ func (t *job) onTurnRevoked(ctx actor.Context) {
 		ctx.Send(t.cfg.Admission, &admission.Release{ID: t.ID})
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: t.state.NotBefore, Started: hasRun(&t.state)})
 	}
+}
+
+// mayTake reports whether the transfer can continue with another spec. An upload must send the same
+// content in the same way.
+func (t *job) mayTake(spec *request.Spec) bool {
+	if !t.uploads() {
+		return true
+	}
+	changed := t.state.Spec.WithOptionsOf(spec)
+	return record.SameSpec(spec, &changed)
 }

@@ -66,7 +66,7 @@ func (l *batchLogic) addLarge(i int, e tree.Entry) {
 // advanceLarge starts transfers. With a rate limit they run one at a time, after the small files, so
 // that each may use the whole rate.
 func (l *batchLogic) advanceLarge(ctx actor.Context) {
-	limited := l.spec.Template.RateLimit > 0
+	limited := l.spec.Template.HasOwnRate()
 	if time.Now().Before(l.notBefore) || limited && l.remaining() > int64(len(l.large)) {
 		return
 	}
@@ -137,7 +137,7 @@ func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 		c.entry.Fail(invalid)
 		return nil
 	}
-	spec.RateLimit = c.spec.Template.RateLimit
+	spec.RateLimit, spec.RateSchedule = c.spec.Template.RateLimit, c.spec.Template.RateSchedule
 	end, err := c.transfer(ctx, &spec)
 	if hasCode(err, errcode.NotFound) { // a user or an earlier batch has deleted the transfer
 		end, err = c.transfer(ctx, &spec)

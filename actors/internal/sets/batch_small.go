@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"golang.org/x/time/rate"
 
 	"godwit/actors/internal/admission"
 	"godwit/actors/internal/places"
@@ -283,17 +282,11 @@ func (l *batchLogic) pacer(s *smallFiles) func(context.Context, int) error {
 	if t.Direction == request.Upload {
 		count = l.cfg.Batches.Meter.Sent
 	}
-	var limiter *rate.Limiter
-	if t.RateLimit > 0 {
-		limiter = rate.NewLimiter(rate.Limit(t.RateLimit), int(max(minRateBurst, min(t.RateLimit/10, 1<<20))))
-		limiter.AllowN(time.Now(), limiter.Burst()) // or each batch would add a burst to the run's rate
-	}
+	limit := newRunLimit(t, l.cfg.Batches.Links.Now)
 	return func(c context.Context, n int) error {
 		count(ns, host, int64(n))
-		for rest := n; limiter != nil && rest > 0; rest -= limiter.Burst() {
-			if err := limiter.WaitN(c, min(rest, limiter.Burst())); err != nil {
-				return err
-			}
+		if err := limit.wait(c, n); err != nil {
+			return err
 		}
 		defer s.moved.Add(int64(n))
 		return path.Wait(c, n)

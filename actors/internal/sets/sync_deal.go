@@ -288,7 +288,7 @@ func (d *dealer) load() (byNode map[string]int, open, nodes int) {
 // of the table is far enough to even out the nodes afterwards, batches are named ahead.
 func (d *dealer) hasRoom(writing bool) bool {
 	_, open, nodes := d.load()
-	if d.state.Spec.Template.RateLimit > 0 { // each batch applies the whole limit
+	if d.state.Spec.Template.HasOwnRate() { // each batch applies the whole limit
 		return open == 0
 	}
 	if writing && d.run.Table.Len()-d.position > int64(2*reservePerNode*nodes) {

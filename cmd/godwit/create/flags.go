@@ -100,7 +100,7 @@ func (f *specFlags) add(cmd *cobra.Command, method string) {
 	fs.StringVar(&f.resolver, "resolver", "", "after a --recoverable status, request a new URL or headers from this `URL`")
 	fs.StringVar(&f.resolverSecret, "resolver-secret-file", "", "`file` with the secret that signs requests to --resolver (default: a new secret)")
 	option.DurationVar(fs, &f.attentionTTL, "attention-ttl", 0, "how long a transfer paused by --recoverable waits before it fails (default 7d)")
-	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M, or a schedule")
 	fs.Var(&f.totalRate, "total-rate", "maximum bytes per second for all files together, or a schedule")
 	f.start.Add(fs)
 	addPlainFlags(fs, f.plain, plainTransferFlags)
@@ -139,8 +139,8 @@ func (f *specFlags) common() *pb.Transfer {
 		Digest:     f.digest,
 		Priority:   option.Enum[pb.PriorityClass_Priority](pb.PriorityClass_Priority_value, f.priority),
 		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
-		LimitRate:  int64(f.limitRate),
-		StartTime:  f.start.Message(),
+		LimitRate:  f.limitRate.Bytes, LimitRateSchedule: f.limitRate.Schedule,
+		StartTime: f.start.Message(),
 	}
 	proto.Merge(t, f.plain)
 	f.totalRate.apply(t, f.set)

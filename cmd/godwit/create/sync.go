@@ -142,7 +142,7 @@ func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
 	c.source.add(cmd, "source", "source")
 	c.destination.add(cmd, "dest", "destination")
 	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
-	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for the whole run, such as 10M")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for the whole run, such as 10M or the schedule \"08:00,1M 19:00,off\"")
 	fs.Int32Var(&f.retries, "retries", request.DefaultRetries, "maximum number of consecutive retries without progress")
 	fs.StringVar(&c.get.sums, "checksum-file", "", "verify against this checksum `file` or URL, in the format of sha256sum, with paths relative to SRC")
 	c.flags.add(cmd)

@@ -1,21 +1,41 @@
 package option
 
 import (
+	"cmp"
+	"errors"
 	"strings"
 
 	"godwit/node/config"
+	"godwit/transfer/link"
 )
 
 // Bytes is a flag that holds a number of bytes.
 type Bytes = config.ByteSize
 
-// Rate is a flag that holds bytes a second; "10M" and "10M/s" are the same.
-type Rate int64
+// Rate is a flag that holds a rate limit: a number, where "10M" and "10M/s" are the same, or a schedule.
+type Rate struct {
+	// Bytes is per second; 0 is no limit.
+	Bytes    int64
+	Schedule string
+}
 
-func (r *Rate) String() string { return Bytes(*r).String() }
+func (r *Rate) String() string { return cmp.Or(r.Schedule, Bytes(r.Bytes).String()) }
 
 // Type implements [pflag.Value].
 func (r *Rate) Type() string { return "rate" }
 
 // Set implements [pflag.Value].
-func (r *Rate) Set(s string) error { return (*Bytes)(r).Set(strings.TrimSuffix(s, "/s")) }
+func (r *Rate) Set(s string) error {
+	*r = Rate{}
+	if strings.EqualFold(s, "off") {
+		return nil
+	}
+	if !strings.Contains(s, ":") {
+		return (*Bytes)(&r.Bytes).Set(strings.TrimSuffix(s, "/s"))
+	}
+	r.Schedule = strings.Join(strings.Fields(s), " ")
+	if invalid := link.CheckSchedule(r.Schedule); invalid != nil {
+		return errors.New(invalid.Message)
+	}
+	return nil
+}

@@ -160,7 +160,7 @@ func (f *warmFlags) add(cmd *cobra.Command) {
 	fs.StringArrayVarP(&f.headers, "header", "H", nil, "add a request header `'Name: value'` (repeatable); credentials are sent only to the list's server")
 	fs.StringVar(&f.group, "group", "", "add the downloads to the transfer group with this `name`")
 	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the downloads may use (default unrestricted-only)", "default", "unrestricted-only", "always")
-	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second for each file, such as 10M or the schedule \"08:00,1M 19:00,off\"")
 	fs.StringArrayVar(&f.labels, "label", nil, "add the label `key=value` to the downloads (repeatable)")
 	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` after each run that had something to download")
 	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs deliveries, whsec_… (default: one is made)")
@@ -193,7 +193,7 @@ func (f *warmFlags) request(name string) (*pb.WarmSet, error) {
 	}
 	to.Url = strings.TrimSuffix(folder, some)
 	download := &pb.Transfer{
-		Destination: to, Group: f.group, LimitRate: int64(f.limitRate),
+		Destination: to, Group: f.group, LimitRate: f.limitRate.Bytes, LimitRateSchedule: f.limitRate.Schedule,
 		CostPolicy: option.Enum[pb.CostClass_CostPolicy](pb.CostClass_CostPolicy_value, f.cost),
 	}
 	set := &pb.WarmSet{Name: name, Download: download, Cron: f.cron, MaxItems: f.items, MaxBytes: int64(f.bytes), Keep: f.keep}

@@ -227,7 +227,25 @@ func (q *acquirer) createOrGet(ctx context.Context, want *pb.Transfer) (got *pb.
 		return got, err != nil || !(q.s.Embedded() && sourceChanged(got)), err
 	}
 	got, err = q.s.Get(ctx, want.GetId())
-	return got, false, err
+	if err != nil || !q.derivedID || !mayResumeUpload(got) {
+		return got, false, err
+	}
+	changed, err := q.s.Replace(ctx, want, q.start)
+	if code := errcode.Code(client.CodeOf(err)); code == errcode.IDConflict || code == errcode.State {
+		return got, false, nil // it sends something else, or has started meanwhile
+	}
+	return changed, true, err
+}
+
+// mayResumeUpload reports whether a transfer is an upload that is worth resuming with other options.
+func mayResumeUpload(t *pb.Transfer) bool {
+	if t.GetDirection() != pb.Transfer_UPLOAD || sourceChanged(t) {
+		return false
+	}
+	if t.GetStatus() == pb.Transfer_FAILED {
+		return t.GetProgress().GetBytesDone() > 0 && t.GetError().GetCode() != string(errcode.MaybeDuplicate)
+	}
+	return !client.Terminal(t.GetStatus()) && t.GetStatus() != pb.Transfer_RUNNING
 }
 
 // runStep executes the next step. Over reports that the transfer is of no more use.

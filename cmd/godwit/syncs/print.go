@@ -156,5 +156,6 @@ func options(m *pb.Sync) string {
 	add(m.GetLinks() != pb.Sync_SKIP, "links", terminal.Lowered(m.GetLinks()))
 	add(m.GetPerms(), "perms")
 	add(m.GetTemplate().GetLimitRate() > 0, "limit-rate", fmt.Sprint(m.GetTemplate().GetLimitRate()))
+	add(m.GetTemplate().GetLimitRateSchedule() != "", "limit-rate", m.GetTemplate().GetLimitRateSchedule())
 	return strings.Join(words, " ")
 }

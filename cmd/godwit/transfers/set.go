@@ -68,7 +68,7 @@ has no completion group or that group has ended.`,
 	fs.BoolVar(&f.replace, "replace-headers", false, "remove all request headers that are not given with -H")
 	option.AddWord(cmd, &f.priority, "priority", "", "priority in the queue", "low", "default", "high")
 	option.AddWord(cmd, &f.cost, "cost-policy", "", "which network links the transfer may use", "default", "unrestricted-only", "always")
-	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M; 0 for no limit")
+	fs.Var(&f.limitRate, "limit-rate", "maximum bytes per second, such as 10M or the schedule \"08:00,1M 19:00,off\"; 0 for no limit")
 	f.start.Add(fs)
 	fs.BoolVar(&f.whileAttached, "while-attached", false, "run only while a client watches the transfer; =false turns this off")
 	fs.StringVar(&f.group, "group", "", "move to the transfer group with this `name`; empty for none")
@@ -92,8 +92,7 @@ func (f *setFlags) request(given *pflag.FlagSet) (*pb.UpdateTransferRequest, err
 		r.Url = &f.url
 	}
 	if given.Changed("limit-rate") {
-		rate := int64(f.limitRate)
-		r.LimitRate = &rate
+		r.LimitRate, r.LimitRateSchedule = &f.limitRate.Bytes, f.limitRate.Schedule
 	}
 	if given.Changed("while-attached") {
 		r.WhileAttached = &f.whileAttached

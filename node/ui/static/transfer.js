@@ -107,7 +107,7 @@ function details(t) {
     pairs([
       ['Id', t.id], ['Source', t.source?.url], ['Destination', t.destination?.url], ['Mirrors', t.mirrors.map((m) => m.url).join(' ')],
       ['Group', link('group', t.group)], ['Completion group', link('completionGroup', t.completionGroup)],
-      ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)], ['Limit', Number(t.limitRate) > 0 && `${bytes(t.limitRate)}/s`],
+      ['Priority', t.priority !== 'DEFAULT' && lower(t.priority)], ['Limit', t.limitRateSchedule || Number(t.limitRate) > 0 && `${bytes(t.limitRate)}/s`],
       ['Labels', Object.entries(t.labels).map(([key, value]) => `${key}=${value}`).join(', ')],
       ['Checksums', sums.length > 0 && sums], ['Error code', t.error?.code],
     ]),

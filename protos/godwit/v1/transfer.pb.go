@@ -526,6 +526,9 @@ type Transfer struct {
 	IfExists ExistsPolicy_IfExists `protobuf:"varint,26,opt,name=if_exists,json=ifExists,proto3,enum=godwit.v1.ExistsPolicy_IfExists" json:"if_exists,omitempty"`
 	// Bytes a second; 0 is no limit.
 	LimitRate int64 `protobuf:"varint,27,opt,name=limit_rate,json=limitRate,proto3" json:"limit_rate,omitempty"`
+	// Rates by time of day in place of limit_rate, such as "08:00,1M 19:00,off", in the time zone of
+	// the node. The rate 0 pauses the transfer.
+	LimitRateSchedule string `protobuf:"bytes,90,opt,name=limit_rate_schedule,json=limitRateSchedule,proto3" json:"limit_rate_schedule,omitempty"`
 	// Limits the sum of the transfers in the namespace that have the same total_rate and total_rate_key,
 	// on all nodes together: a rate such as "10M", or a schedule such as "08:00,1M 19:00,off" in the
 	// local time of the nodes.
@@ -827,6 +830,13 @@ func (x *Transfer) GetLimitRate() int64 {
 		return x.LimitRate
 	}
 	return 0
+}
+
+func (x *Transfer) GetLimitRateSchedule() string {
+	if x != nil {
+		return x.LimitRateSchedule
+	}
+	return ""
 }
 
 func (x *Transfer) GetTotalRate() string {
@@ -2723,7 +2733,8 @@ type CreateTransferRequest struct {
 	Start *bool `protobuf:"varint,2,opt,name=start,proto3,oneof" json:"start,omitempty"`
 	// A download of this id that has not completed takes over what is asked for
 	// now, while it does not run, and goes on with the bytes it has if the content
-	// is the same. It is not started or resumed by that.
+	// is the same. An upload does so if it sends the same content in the same way.
+	// The transfer is not started or resumed by that.
 	Replace       bool `protobuf:"varint,3,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3348,7 +3359,9 @@ type UpdateTransferRequest struct {
 	ReplaceHeaders bool                   `protobuf:"varint,5,opt,name=replace_headers,json=replaceHeaders,proto3" json:"replace_headers,omitempty"`
 	Priority       PriorityClass_Priority `protobuf:"varint,6,opt,name=priority,proto3,enum=godwit.v1.PriorityClass_Priority" json:"priority,omitempty"`
 	CostPolicy     CostClass_CostPolicy   `protobuf:"varint,7,opt,name=cost_policy,json=costPolicy,proto3,enum=godwit.v1.CostClass_CostPolicy" json:"cost_policy,omitempty"`
-	LimitRate      *int64                 `protobuf:"varint,8,opt,name=limit_rate,json=limitRate,proto3,oneof" json:"limit_rate,omitempty"`
+	// A rate removes the schedule, and a schedule removes the rate.
+	LimitRate         *int64 `protobuf:"varint,8,opt,name=limit_rate,json=limitRate,proto3,oneof" json:"limit_rate,omitempty"`
+	LimitRateSchedule string `protobuf:"bytes,90,opt,name=limit_rate_schedule,json=limitRateSchedule,proto3" json:"limit_rate_schedule,omitempty"`
 	// Names of headers to be removed.
 	RemoveHeaders []string `protobuf:"bytes,9,rep,name=remove_headers,json=removeHeaders,proto3" json:"remove_headers,omitempty"`
 	// Added to those of the same name.
@@ -3450,6 +3463,13 @@ func (x *UpdateTransferRequest) GetLimitRate() int64 {
 		return *x.LimitRate
 	}
 	return 0
+}
+
+func (x *UpdateTransferRequest) GetLimitRateSchedule() string {
+	if x != nil {
+		return x.LimitRateSchedule
+	}
+	return ""
 }
 
 func (x *UpdateTransferRequest) GetRemoveHeaders() []string {
@@ -4801,7 +4821,7 @@ var File_godwit_v1_transfer_proto protoreflect.FileDescriptor
 
 const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\n" +
-	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8b\x18\n" +
+	"\x18godwit/v1/transfer.proto\x12\tgodwit.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbb\x18\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\tdirection\x18\x02 \x01(\x0e2\x1d.godwit.v1.Transfer.DirectionR\tdirection\x122\n" +
@@ -4834,7 +4854,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x06digest\x18\x19 \x01(\tR\x06digest\x12=\n" +
 	"\tif_exists\x18\x1a \x01(\x0e2 .godwit.v1.ExistsPolicy.IfExistsR\bifExists\x12\x1d\n" +
 	"\n" +
-	"limit_rate\x18\x1b \x01(\x03R\tlimitRate\x12\x1d\n" +
+	"limit_rate\x18\x1b \x01(\x03R\tlimitRate\x12.\n" +
+	"\x13limit_rate_schedule\x18Z \x01(\tR\x11limitRateSchedule\x12\x1d\n" +
 	"\n" +
 	"total_rate\x18d \x01(\tR\ttotalRate\x12$\n" +
 	"\x0etotal_rate_key\x18e \x01(\tR\ftotalRateKey\x12 \n" +
@@ -5144,7 +5165,7 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1aA\n" +
 	"\x13AttentionCodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xd7\x05\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x87\x06\n" +
 	"\x15UpdateTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04etag\x18\x02 \x01(\tR\x04etag\x12\x15\n" +
@@ -5155,7 +5176,8 @@ const file_godwit_v1_transfer_proto_rawDesc = "" +
 	"\vcost_policy\x18\a \x01(\x0e2\x1f.godwit.v1.CostClass.CostPolicyR\n" +
 	"costPolicy\x12\"\n" +
 	"\n" +
-	"limit_rate\x18\b \x01(\x03H\x01R\tlimitRate\x88\x01\x01\x12%\n" +
+	"limit_rate\x18\b \x01(\x03H\x01R\tlimitRate\x88\x01\x01\x12.\n" +
+	"\x13limit_rate_schedule\x18Z \x01(\tR\x11limitRateSchedule\x12%\n" +
 	"\x0eremove_headers\x18\t \x03(\tR\rremoveHeaders\x128\n" +
 	"\x0eappend_headers\x18\n" +
 	" \x03(\v2\x11.godwit.v1.HeaderR\rappendHeaders\x12.\n" +

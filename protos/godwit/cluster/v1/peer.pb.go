@@ -563,6 +563,7 @@ type Update struct {
 	Priority        *string `protobuf:"bytes,4,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	Cost            *string `protobuf:"bytes,5,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
 	RateLimit       *int64  `protobuf:"varint,6,opt,name=rate_limit,json=rateLimit,proto3,oneof" json:"rate_limit,omitempty"`
+	RateSchedule    string  `protobuf:"bytes,90,opt,name=rate_schedule,json=rateSchedule,proto3" json:"rate_schedule,omitempty"`
 	Group           *string `protobuf:"bytes,7,opt,name=group,proto3,oneof" json:"group,omitempty"`
 	CompletionGroup *string `protobuf:"bytes,8,opt,name=completion_group,json=completionGroup,proto3,oneof" json:"completion_group,omitempty"`
 	// What is changed of the headers, when not all are replaced; those to be set
@@ -649,6 +650,13 @@ func (x *Update) GetRateLimit() int64 {
 		return *x.RateLimit
 	}
 	return 0
+}
+
+func (x *Update) GetRateSchedule() string {
+	if x != nil {
+		return x.RateSchedule
+	}
+	return ""
 }
 
 func (x *Update) GetGroup() string {
@@ -3524,7 +3532,7 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\x06Delete\"0\n" +
 	"\x06Cancel\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xfc\x04\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xa1\x05\n" +
 	"\x06Update\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
@@ -3534,7 +3542,8 @@ const file_godwit_cluster_v1_peer_proto_rawDesc = "" +
 	"\bpriority\x18\x04 \x01(\tH\x00R\bpriority\x88\x01\x01\x12\x17\n" +
 	"\x04cost\x18\x05 \x01(\tH\x01R\x04cost\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"rate_limit\x18\x06 \x01(\x03H\x02R\trateLimit\x88\x01\x01\x12\x19\n" +
+	"rate_limit\x18\x06 \x01(\x03H\x02R\trateLimit\x88\x01\x01\x12#\n" +
+	"\rrate_schedule\x18Z \x01(\tR\frateSchedule\x12\x19\n" +
 	"\x05group\x18\a \x01(\tH\x03R\x05group\x88\x01\x01\x12.\n" +
 	"\x10completion_group\x18\b \x01(\tH\x04R\x0fcompletionGroup\x88\x01\x01\x12%\n" +
 	"\x0eremove_headers\x18\t \x03(\tR\rremoveHeaders\x12\x1f\n" +

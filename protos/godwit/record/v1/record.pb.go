@@ -1301,18 +1301,19 @@ type Spec struct {
 	Sha256      string                 `protobuf:"bytes,4,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	WantSha256  bool                   `protobuf:"varint,5,opt,name=want_sha256,json=wantSha256,proto3" json:"want_sha256,omitempty"`
 	// Absent when unknown.
-	Size         *int64            `protobuf:"varint,6,opt,name=size,proto3,oneof" json:"size,omitempty"`
-	IfExists     string            `protobuf:"bytes,7,opt,name=if_exists,json=ifExists,proto3" json:"if_exists,omitempty"`
-	Priority     string            `protobuf:"bytes,8,opt,name=priority,proto3" json:"priority,omitempty"`
-	Cost         string            `protobuf:"bytes,9,opt,name=cost,proto3" json:"cost,omitempty"`
-	PartSize     int64             `protobuf:"varint,10,opt,name=part_size,json=partSize,proto3" json:"part_size,omitempty"`
-	Connections  int32             `protobuf:"varint,11,opt,name=connections,proto3" json:"connections,omitempty"`
-	RateLimit    int64             `protobuf:"varint,12,opt,name=rate_limit,json=rateLimit,proto3" json:"rate_limit,omitempty"`
-	TotalRate    string            `protobuf:"bytes,100,opt,name=total_rate,json=totalRate,proto3" json:"total_rate,omitempty"`
-	TotalRateKey string            `protobuf:"bytes,101,opt,name=total_rate_key,json=totalRateKey,proto3" json:"total_rate_key,omitempty"`
-	Retries      int32             `protobuf:"varint,13,opt,name=retries,proto3" json:"retries,omitempty"`
-	Recoverable  []int32           `protobuf:"varint,14,rep,packed,name=recoverable,proto3" json:"recoverable,omitempty"`
-	Labels       map[string]string `protobuf:"bytes,15,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Size              *int64            `protobuf:"varint,6,opt,name=size,proto3,oneof" json:"size,omitempty"`
+	IfExists          string            `protobuf:"bytes,7,opt,name=if_exists,json=ifExists,proto3" json:"if_exists,omitempty"`
+	Priority          string            `protobuf:"bytes,8,opt,name=priority,proto3" json:"priority,omitempty"`
+	Cost              string            `protobuf:"bytes,9,opt,name=cost,proto3" json:"cost,omitempty"`
+	PartSize          int64             `protobuf:"varint,10,opt,name=part_size,json=partSize,proto3" json:"part_size,omitempty"`
+	Connections       int32             `protobuf:"varint,11,opt,name=connections,proto3" json:"connections,omitempty"`
+	RateLimit         int64             `protobuf:"varint,12,opt,name=rate_limit,json=rateLimit,proto3" json:"rate_limit,omitempty"`
+	LimitRateSchedule string            `protobuf:"bytes,90,opt,name=limit_rate_schedule,json=limitRateSchedule,proto3" json:"limit_rate_schedule,omitempty"`
+	TotalRate         string            `protobuf:"bytes,100,opt,name=total_rate,json=totalRate,proto3" json:"total_rate,omitempty"`
+	TotalRateKey      string            `protobuf:"bytes,101,opt,name=total_rate_key,json=totalRateKey,proto3" json:"total_rate_key,omitempty"`
+	Retries           int32             `protobuf:"varint,13,opt,name=retries,proto3" json:"retries,omitempty"`
+	Recoverable       []int32           `protobuf:"varint,14,rep,packed,name=recoverable,proto3" json:"recoverable,omitempty"`
+	Labels            map[string]string `protobuf:"bytes,15,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Without query and userinfo, for listings.
 	ShownSource     string `protobuf:"bytes,16,opt,name=shown_source,json=shownSource,proto3" json:"shown_source,omitempty"`
 	Group           string `protobuf:"bytes,17,opt,name=group,proto3" json:"group,omitempty"`
@@ -1465,6 +1466,13 @@ func (x *Spec) GetRateLimit() int64 {
 		return x.RateLimit
 	}
 	return 0
+}
+
+func (x *Spec) GetLimitRateSchedule() string {
+	if x != nil {
+		return x.LimitRateSchedule
+	}
+	return ""
 }
 
 func (x *Spec) GetTotalRate() string {
@@ -5196,7 +5204,7 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12-\n" +
 	"\x05error\x18\x05 \x01(\v2\x17.godwit.record.v1.ErrorR\x05error\x12\x12\n" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
-	"\x05whole\x18\a \x01(\bR\x05whole\"\xb9\f\n" +
+	"\x05whole\x18\a \x01(\bR\x05whole\"\xe9\f\n" +
 	"\x04Spec\x12\x1c\n" +
 	"\tdirection\x18\x01 \x01(\tR\tdirection\x12 \n" +
 	"\vdestination\x18\x02 \x01(\tR\vdestination\x12\x16\n" +
@@ -5212,7 +5220,8 @@ const file_godwit_record_v1_record_proto_rawDesc = "" +
 	" \x01(\x03R\bpartSize\x12 \n" +
 	"\vconnections\x18\v \x01(\x05R\vconnections\x12\x1d\n" +
 	"\n" +
-	"rate_limit\x18\f \x01(\x03R\trateLimit\x12\x1d\n" +
+	"rate_limit\x18\f \x01(\x03R\trateLimit\x12.\n" +
+	"\x13limit_rate_schedule\x18Z \x01(\tR\x11limitRateSchedule\x12\x1d\n" +
 	"\n" +
 	"total_rate\x18d \x01(\tR\ttotalRate\x12$\n" +
 	"\x0etotal_rate_key\x18e \x01(\tR\ftotalRateKey\x12\x18\n" +

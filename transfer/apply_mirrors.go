@@ -1,0 +1,95 @@
+package transfer
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"godwit/transfer/errcode"
+)
+
+// Which of a download's sources is used: the first URL, or one of its mirrors.
+
+func (m *machine) sourceCount() int { return 1 + len(m.Spec.Mirrors) }
+
+func isDrop(f Fallback) bool { return f.Kind == FallbackDropped }
+
+// dropped reports whether a source has sent the wrong content.
+func (m *machine) dropped(source int) bool {
+	return slices.ContainsFunc(m.Fallbacks, func(f Fallback) bool { return isDrop(f) && f.Source == source })
+}
+
+// usableSources returns the number of sources that are not dropped.
+func (m *machine) usableSources() int {
+	n := m.sourceCount()
+	for _, f := range m.Fallbacks {
+		if isDrop(f) {
+			n--
+		}
+	}
+	return n
+}
+
+// followingSource returns the next source that is not dropped; after the last one comes the first.
+func (m *machine) followingSource() int {
+	for step := 1; step < m.sourceCount(); step++ {
+		if next := (m.SourceIndex + step) % m.sourceCount(); !m.dropped(next) {
+			return next
+		}
+	}
+	return m.SourceIndex
+}
+
+func (m *machine) nextSource() { m.SourceIndex = m.followingSource() }
+
+// switchSource continues with the next source, without a backoff.
+func (m *machine) switchSource(err *errcode.Error) {
+	m.Err = err
+	m.nextSource()
+	m.halt()
+	m.queue(time.Time{})
+}
+
+// retrySources handles a transient error of a source. Failures count, and cause a backoff, only
+// after each mirror has had its turn: a long list may begin with many mirrors that are down.
+func (m *machine) retrySources(err *errcode.Error) {
+	if m.noteProgress(); m.Failures == 0 && m.followingSource() > m.SourceIndex {
+		m.switchSource(err)
+		return
+	}
+	m.retryLater(err, m.Spec.Retries)
+}
+
+// dropSource stops using the source, because its content has the wrong size or checksum. With
+// discard, the stored bytes are its content. The transfer fails if no other source is left.
+func (m *machine) dropSource(err *errcode.Error, discard bool) {
+	if m.usableSources() == 1 && !m.dropped(m.SourceIndex) {
+		m.end(PhaseFailed, err)
+		return
+	}
+	m.fallBack(FallbackDropped, 0, err)
+	if discard {
+		m.do(Halt{})
+		m.dropGeneration()
+		m.Failures, m.HighWater, m.SourcesTried = 0, 0, 0
+	}
+	m.switchSource(err)
+}
+
+// leavesFirstSource reports whether to start again from a mirror whose response cannot be joined to
+// the stored bytes, because their source is not likely to deliver the rest. A checksum must vouch for
+// the mirror.
+func (m *machine) leavesFirstSource() bool {
+	return m.Spec.HasChecksum() && (m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2)
+}
+
+// withDroppedSources adds to the error of a failed download that other sources had the wrong content.
+func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
+	first := slices.IndexFunc(m.Fallbacks, isDrop)
+	if first < 0 || err == nil {
+		return err
+	}
+	told := *err
+	told.Message += fmt.Sprintf(" (%d of the %d sources had been dropped for wrong content)", m.sourceCount()-m.usableSources(), m.sourceCount())
+	return &told
+}

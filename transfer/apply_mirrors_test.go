@@ -1,0 +1,123 @@
+package transfer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"godwit/transfer/content"
+	"godwit/transfer/errcode"
+	"godwit/transfer/parts"
+	"godwit/transfer/request"
+)
+
+// fetchFrom runs a download of 10 bytes from sources that behave as their names say, and returns the
+// sources that were asked.
+func fetchFrom(t *testing.T, s *State, sources []string) (asked []int) {
+	t.Helper()
+	now := time.Unix(1e9, 0)
+	apply := func(ev Event) { _, _ = s.Apply(ev, Context{Now: now, Random: 0.5}) }
+	for !s.Phase.Terminal() {
+		if asked = append(asked, s.SourceIndex); len(asked) > 100 {
+			t.Fatalf("the download does not end: %v", asked)
+		}
+		apply(Granted{})
+		opened := Opened{Size: 10, Ranges: true, Validator: content.Validator{ETag: fmt.Sprintf(`"%d"`, s.SourceIndex)}}
+		switch kind := sources[s.SourceIndex]; kind {
+		case "missing":
+			apply(OpenFailed{Err: errcode.Errorf(errcode.SourceMissing, "missing")})
+			continue
+		case "down":
+			apply(OpenFailed{Err: errcode.Errorf(errcode.Reset, "down")})
+		case "old":
+			opened.Size = 7
+			apply(opened)
+		default:
+			apply(opened)
+			apply(Begun{Upload: UploadRef{Name: "a", ID: fmt.Sprint(len(asked))}})
+			apply(PartStored{Part: parts.Part{Number: 1, Size: 10}, InOrder: true})
+			apply(Digested{SHA256: kind})
+			apply(Published{})
+		}
+		if s.NotBefore.After(now) && s.Failures == 0 {
+			t.Errorf("the download waits after source %d", asked[len(asked)-1])
+		}
+	}
+	return asked
+}
+
+func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
+	for _, tt := range []struct {
+		sources string
+		asked   []int
+		want    errcode.Code
+	}{
+		{"old good", []int{0, 1}, ""},
+		{"damaged old missing damaged good", []int{0, 1, 2, 3, 4}, ""},
+		{"down down down down good", []int{0, 1, 2, 3, 4}, ""},
+		{"damaged", []int{0}, errcode.Mismatch},
+		{"damaged damaged", []int{0, 1}, errcode.Mismatch},
+		{"missing damaged", []int{0, 1, 0}, errcode.SourceMissing},
+		{"damaged down", []int{0, 1, 1, 1}, errcode.Reset},
+	} {
+		sources := strings.Fields(tt.sources)
+		s := &State{
+			Phase: PhaseQueued, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
+			Spec: request.Spec{Source: "http://h/a", Mirrors: slices.Repeat([]string{"http://m/a"}, len(sources)-1), Size: 10, SHA256: "good", Retries: 2},
+		}
+		asked := fetchFrom(t, s, sources)
+		var got errcode.Code
+		if s.Phase != PhaseCompleted {
+			got = s.Err.Code
+		}
+		if got != tt.want || !slices.Equal(asked, tt.asked) {
+			t.Errorf("%s: asked %v and ended with %v", tt.sources, asked, s.Err)
+		}
+		if tt.want == "" || len(sources) == 1 {
+			continue
+		}
+		if !strings.Contains(s.Err.Message, "dropped") {
+			t.Errorf("%s: the error hides the wrong content: %v", tt.sources, s.Err)
+		}
+		// The damaged source has caught up.
+		sources[slices.Index(sources, "damaged")] = "good"
+		_, _ = s.Apply(Retry{}, Context{})
+		if fetchFrom(t, s, sources); s.Phase != PhaseCompleted {
+			t.Errorf("%s: the retry ends with %v", tt.sources, s.Err)
+		}
+	}
+}
+
+// halfFrom returns a download that has its first part from the first source, and asks the mirror.
+func halfFrom(validator content.Validator) *State {
+	s := &State{
+		Phase: PhaseRunning, SourceIndex: 1, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},
+		Spec: request.Spec{Source: "http://h/a", Mirrors: []string{"http://m/a"}, Size: -1, SHA256: "good", Retries: 10},
+		Gen:  Generation{Number: 1, Resumable: true, Validator: validator, Plan: parts.Plan{Size: 20, PartSize: 10}, Upload: UploadRef{Name: "a", ID: "u"}},
+	}
+	s.Gen.Ledger.Add(parts.Part{Number: 1, Size: 10})
+	return s
+}
+
+func TestNoMirrorIsBlamedForMixedContent(t *testing.T) {
+	same := content.Validator{ETag: `"1"`}
+	s := halfFrom(same)
+	for _, ev := range []Event{Opened{Size: 20, Offset: 10, Ranges: true, Validator: same}, PartStored{Part: parts.Part{Number: 2, Offset: 10, Size: 10}}, Digested{SHA256: "bad"}} {
+		_, _ = s.Apply(ev, Context{})
+	}
+	if s.Phase != PhaseQueued || s.Restarts != 1 || len(s.Fallbacks) > 0 {
+		t.Errorf("the download is %s after %d restarts, with %v", s.Phase, s.Restarts, s.Fallbacks)
+	}
+}
+
+func TestMirrorWithoutRangesReplacesALostSource(t *testing.T) {
+	for refusals, kept := range []int64{10, 0} {
+		s := halfFrom(content.Validator{ETag: `"1"`})
+		s.SourcesTried = refusals
+		if _, _ = s.Apply(Opened{Size: 20, Validator: content.Validator{ETag: `"2"`}}, Context{}); s.Gen.Ledger.Bytes() != kept {
+			t.Errorf("after %d refusals %d bytes are kept", refusals, s.Gen.Ledger.Bytes())
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package link
+
+import (
+	"slices"
+	"time"
+
+	"godwit/transfer"
+	"godwit/transfer/errcode"
+	"godwit/transfer/request"
+)
+
+// The rate limit of a single transfer is a number or a schedule, whose times are those of the node.
+
+// CheckSchedule checks the rate schedule of a transfer, which may be "".
+func CheckSchedule(schedule string) *errcode.Error {
+	if schedule == "" {
+		return nil
+	}
+	const field, maxLength = "limitRateSchedule", 8 << 10
+	if len(schedule) > maxLength {
+		return errcode.Invalid(errcode.Rate, field, "a schedule has at most %d bytes", maxLength)
+	}
+	table, err := ParseTimetable(schedule)
+	if err != nil {
+		return errcode.Invalid(errcode.Rate, field, "%s", err)
+	}
+	for _, direction := range []request.Direction{request.Download, request.Upload} {
+		var rates []int64
+		for _, c := range table.changes {
+			if rate := c.rates.Of(direction); rate > 0 {
+				rates = append(rates, rate)
+			}
+		}
+		if len(rates) == 0 {
+			return errcode.Invalid(errcode.Rate, field, "the schedule has no time at which a transfer may run")
+		}
+		if least := slices.Min(rates); least < request.LeastRate {
+			return errcode.Invalid(errcode.Rate, field, "a rate is at least %d bytes per second, not %d", request.LeastRate, least)
+		}
+	}
+	return nil
+}
+
+// scheduleOf returns the schedule of a spec, which CheckSchedule has accepted.
+func scheduleOf(spec *request.Spec) Timetable {
+	table, _ := ParseTimetable(spec.RateSchedule) // it was checked when the transfer was created
+	return table
+}
+
+// OwnRate returns the rate limit of a transfer at a time in bytes per second, 0 for none. While its
+// schedule stops the transfer, the earlier limit holds for the bytes in flight: see [DecideOwn].
+func OwnRate(spec *request.Spec, now time.Time) int64 {
+	if spec.RateSchedule == "" {
+		return spec.RateLimit
+	}
+	rate := Unlimited
+	for _, c := range scheduleOf(spec).changesNear(now.Local()) {
+		if r := c.rates.Of(spec.Direction); r > 0 && !c.at.After(now) {
+			rate = r
+		}
+	}
+	if rate == Unlimited {
+		return 0
+	}
+	return rate
+}
+
+// DecideOwn returns whether the schedule of a transfer lets it run at a time.
+func DecideOwn(spec *request.Spec, now time.Time) Decision {
+	if spec.RateSchedule == "" {
+		return Decision{}
+	}
+	table, now := scheduleOf(spec), now.Local()
+	if table.At(now).Of(spec.Direction) > 0 {
+		return Decision{}
+	}
+	until := table.NextOpen(now, spec.Direction)
+	return Decision{transfer.PauseSystemPolicy, until, "the schedule of --limit-rate stops it until " + FormatTime(now, until)}
+}

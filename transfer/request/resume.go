@@ -1,0 +1,37 @@
+package request
+
+import (
+	"slices"
+	"strings"
+
+	"godwit/transfer/remote"
+)
+
+// WithOptionsOf returns an upload with those options of another spec that may change while it has a
+// session: all that do not decide what the server gets, or by which protocol.
+func (s *Spec) WithOptionsOf(o *Spec) Spec {
+	out := *s
+	out.RateLimit, out.RateSchedule, out.Connections = o.RateLimit, o.RateSchedule, o.Connections
+	out.TotalRate, out.TotalRateKey = o.TotalRate, o.TotalRateKey
+	out.Priority, out.Cost, out.Start, out.WhileAttached = o.Priority, o.Cost, o.Start, o.WhileAttached
+	out.Retries, out.Recoverable, out.Resolver, out.AttentionTTL = o.Retries, o.Recoverable, o.Resolver, o.AttentionTTL
+	out.Labels, out.Notifications = o.Labels, o.Notifications
+	out.Network, out.SourceNetwork = o.Network, o.SourceNetwork
+	out.IfExists, out.Outgoing.RepeatUnsafe = o.IfExists, o.Outgoing.RepeatUnsafe
+	if differInCredentialsOnly(s.Headers, o.Headers) {
+		out.Headers = o.Headers
+	}
+	if differInCredentialsOnly(s.SourceHeaders, o.SourceHeaders) {
+		out.SourceHeaders = o.SourceHeaders
+	}
+	return out
+}
+
+func differInCredentialsOnly(a, b []remote.Header) bool {
+	return slices.Equal(slices.DeleteFunc(slices.Clone(a), isCredential), slices.DeleteFunc(slices.Clone(b), isCredential))
+}
+
+// isCredential is stricter than [remote.IsCredential], which also matches metadata and encryption keys.
+func isCredential(h remote.Header) bool {
+	return slices.ContainsFunc([]string{"Authorization", "Cookie", "Token", "Api-Key"}, func(end string) bool { return strings.HasSuffix(h.Name, end) })
+}
