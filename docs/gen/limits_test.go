@@ -32,7 +32,7 @@ var limits = map[string]string{
 	"folders in a destination path": "transfer/locator.maxDepth",
 	"S3 key, bytes":                 "transfer/locator.MaxKey",
 	"`--connections` at most":       "transfer/request.maxConnections",
-	"`--limit-rate` at least":       "transfer/request.leastRate",
+	"`--limit-rate` at least":       "transfer/request.LeastRate",
 	"`--retries` at most":           "transfer/request.maxRetries",
 	"part size at least":            "transfer/request.leastPartSize",
 	"part size at most":             "transfer/request.mostPartSize",

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"godwit/internal/textfile"
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -27,43 +26,65 @@ type checksumLine struct {
 // taggedLine matches the lines of BSD systems and OpenSSL: SHA256 (NAME) = HEX.
 var taggedLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w/-]+) ?\((.+)\) ?= ?(\S+)$`) })
 
+// maxUnpackedChecksums bounds a compressed file of checksums after decompression, in bytes.
+const maxUnpackedChecksums = 256 << 20
+
 // ParseChecksumFile reads the output of sha256sum and similar programs, of BSD systems and of
-// OpenSSL, and Gentoo's DIGESTS files. Lines without a supported checksum, such as those of a
-// signature, are skipped.
+// OpenSSL, and Gentoo's DIGESTS and Manifest files; the file may be compressed with gzip. Lines without
+// a supported checksum, such as those of a signature, are skipped.
 func ParseChecksumFile(saved []byte) (ChecksumFile, error) {
-	text, err := textfile.Decode(saved)
+	text, err := decode(saved, maxUnpackedChecksums)
 	if err != nil {
 		return ChecksumFile{}, err
 	}
 	file, section := ChecksumFile{byName: map[string][]checksumLine{}}, ""
 	for line := range strings.Lines(string(text)) {
-		line = strings.TrimFunc(line, isBlank)
-		if strings.HasPrefix(line, "#") {
+		switch line = strings.TrimFunc(line, isBlank); {
+		case strings.HasPrefix(line, "#"):
 			if strings.HasSuffix(line, " HASH") { // BLAKE2B and SHA512 have the same length
 				section, _ = cutAlgorithm(splitWords(line))
 			}
-			continue
-		}
-		line, escaped := strings.CutPrefix(line, `\`)
-		algorithm, digits, name := section, line, ""
-		if parts := taggedLine().FindStringSubmatch(line); parts != nil {
-			if algorithm, _ = cutAlgorithm(splitWords(parts[1])); algorithm == "" {
-				continue
-			}
-			digits, name = parts[3], parts[2]
-		} else if i := strings.IndexFunc(line, isBlank); i >= 0 {
-			digits, name = line[:i], strings.TrimPrefix(strings.TrimFunc(line[i:], isBlank), "*")
-		} else if base64Algorithm(line) != "" {
-			continue // the last line of a signature
-		}
-		if escaped {
-			name = strings.NewReplacer(`\\`, `\`, `\n`, "\n").Replace(name)
-		}
-		if sum, err := readDigest(algorithm, digits); err == nil {
-			file.add(sum, strings.ReplaceAll(name, `\`, "/"))
+		case strings.HasPrefix(line, "DIST "):
+			file.addManifestLine(strings.Fields(line))
+		default:
+			file.addLine(line, section)
 		}
 	}
 	return file, nil
+}
+
+// addManifestLine adds the words of "DIST NAME SIZE ALGORITHM HEX ALGORITHM HEX".
+func (f ChecksumFile) addManifestLine(words []string) {
+	for i := 3; i+1 < len(words); i += 2 {
+		if sum, err := readDigest(strings.ToLower(words[i]), words[i+1]); err == nil {
+			f.add(sum, words[1])
+		}
+	}
+}
+
+// addLine adds a line with one checksum. Algorithm is that of its section, or "".
+func (f ChecksumFile) addLine(line, algorithm string) {
+	line, escaped := strings.CutPrefix(line, `\`)
+	digits, name := line, ""
+	if parts := taggedLine().FindStringSubmatch(line); parts != nil {
+		if algorithm, _ = cutAlgorithm(splitWords(parts[1])); algorithm == "" {
+			return
+		}
+		digits, name = parts[3], parts[2]
+	} else if i := strings.IndexFunc(line, isBlank); i >= 0 {
+		digits, name = line[:i], strings.TrimPrefix(strings.TrimFunc(line[i:], isBlank), "*")
+		if words := strings.Fields(line); len(words) == 2 && strings.Contains(digits, ".") && strings.Trim(name, hexDigits) == "" {
+			digits, name = name, strings.TrimSuffix(digits, ":") // the name comes first
+		}
+	} else if base64Algorithm(line) != "" {
+		return // the last line of a signature
+	}
+	if escaped {
+		name = strings.NewReplacer(`\\`, `\`, `\n`, "\n").Replace(name)
+	}
+	if sum, err := readDigest(algorithm, digits); err == nil {
+		f.add(sum, strings.ReplaceAll(name, `\`, "/"))
+	}
 }
 
 func (f ChecksumFile) add(sum content.Checksum, name string) {

@@ -16,6 +16,7 @@ func TestChecksumFile(t *testing.T) {
 			"# BLAKE2S HASH\n" + other + "  x.iso\n# SHA256 HASH\nSHA256HEX  x.iso\n",
 			other + "  ./net/gtk/x.iso\n" + other + "  ./x.iso\nSHA256HEX  ./net/x.iso\n" + other + "  old/net/x.iso",
 			other + "  ./gtk/x.iso\nSHA256HEX  ./x.iso",
+			"DIST x.iso 7 BLAKE2S " + other + " SHA256 SHA256HEX\n", "x.iso\tSHA256HEX", "x.iso: SHA256HEX",
 		},
 		"":        {"SHA256HEX  y.iso", "<html>", "BLAKE3 (x.iso) = SHA256HEX"},
 		"invalid": {"SHA256HEX  a/x.iso\n" + other + "  b/x.iso"},

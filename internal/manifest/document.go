@@ -51,7 +51,27 @@ func looksLikeJSON(text []byte) bool {
 	return len(text) > 0 && (text[0] == '[' || text[0] == '{')
 }
 
-// parseJSON reads an array of URLs or objects, which may also be the member "files" of an object.
+func looksLikeHTML(text []byte) bool {
+	head := bytes.ToLower(bytes.TrimSpace(text[:min(len(text), 4096)]))
+	return bytes.HasPrefix(head, []byte("<!doctype html")) || bytes.HasPrefix(head, []byte("<html"))
+}
+
+// withoutComments returns a text without the comment lines and the code fence around a document.
+func withoutComments(text []byte) []byte {
+	for {
+		line, rest, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
+		if !bytes.HasPrefix(line, []byte("//")) && !bytes.HasPrefix(line, []byte("```")) {
+			return bytes.TrimSuffix(bytes.TrimSpace(text), []byte("```"))
+		}
+		text = rest
+	}
+}
+
+// listMembers are the names under which an object may have the array of its files, the best first.
+var listMembers = []string{"files", "urls", "items", "entries"}
+
+// parseJSON reads an array of URLs or objects, which may also be a member of an object, or objects
+// that follow each other, as in JSON Lines.
 func (b *builder) parseJSON(text []byte) error {
 	list, outer, err := b.readJSON(text)
 	if err != nil {
@@ -81,26 +101,44 @@ func (b *builder) parseJSON(text []byte) error {
 
 // readJSON returns the entries of a document, and the fields that stand outside of them.
 func (b *builder) readJSON(text []byte) (list []any, outer []field, err error) {
-	var document any
+	var documents []any
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	if err := d.Decode(&document); err != nil {
-		return nil, nil, err
+	for len(bytes.TrimLeft(text[d.InputOffset():], " \t\n")) > 0 {
+		var document any
+		if err := d.Decode(&document); err != nil {
+			return nil, nil, err
+		}
+		documents = append(documents, document)
 	}
-	if len(bytes.TrimSpace(text[d.InputOffset():])) > 0 {
-		return nil, nil, errors.New("text follows the end of the document")
+	if len(documents) > 1 {
+		return documents, nil, nil
 	}
-	if list, isArray := document.([]any); isArray {
+	if list, isArray := documents[0].([]any); isArray {
 		return list, nil, nil
 	}
-	members, _ := document.(map[string]any)
-	for _, key := range slices.Sorted(maps.Keys(members)) {
-		if list, isArray := members[key].([]any); isArray && strings.EqualFold(key, "files") {
-			delete(members, key)
-			return list, b.flatten(nil, "", members, new(int)), nil
+	members, _ := documents[0].(map[string]any)
+	if _, isEntry := members["url"].(string); isEntry && !hasArray(members) {
+		return documents, nil, nil
+	}
+	for _, name := range listMembers {
+		for _, key := range slices.Sorted(maps.Keys(members)) {
+			if list, isArray := members[key].([]any); isArray && strings.EqualFold(key, name) {
+				delete(members, key)
+				return list, b.flatten(nil, "", members, new(int)), nil
+			}
 		}
 	}
 	return nil, nil, errors.New(`it has no list "files"`)
+}
+
+func hasArray(members map[string]any) bool {
+	for key, value := range members {
+		if _, isArray := value.([]any); isArray && !strings.EqualFold(key, "mirrors") {
+			return true
+		}
+	}
+	return false
 }
 
 // maxLabel bounds the path of a JSON member in bytes. Longer paths keep their end.

@@ -52,6 +52,11 @@ type file struct {
 // add adds the entries of a line or JSON object. Tables of archives may have several files in a row,
 // each with its own columns.
 func (b *builder) add(n int, fields []field) error {
+	if hasNoFiles(fields) {
+		b.warn("rows without a URL in any column are skipped; the first is line %d", cmp.Or(b.firstEmptyRow, n))
+		b.firstEmptyRow = cmp.Or(b.firstEmptyRow, n)
+		return nil
+	}
 	nameAlgorithms(fields)
 	files, err := b.findFiles(n, fields)
 	if err != nil {
@@ -72,6 +77,14 @@ func (b *builder) add(n int, fields []field) error {
 		b.Entries = append(b.Entries, x.entries...)
 	}
 	return nil
+}
+
+// hasNoFiles reports whether a row of an archive's table describes a record that has no files: its
+// columns such as "fastq_ftp" and "fastq_md5" are all empty.
+func hasNoFiles(fields []field) bool {
+	return slices.ContainsFunc(fields, func(f field) bool { return f.role == roleURL }) && !slices.ContainsFunc(fields, func(f field) bool {
+		return f.member || f.isPlainURL() || strings.Contains(f.value, "/") && !isMissing(f.value) || f.role != roleOther && !isMissing(f.value)
+	})
 }
 
 func hasUnsupportedPrefix(f field) bool {
@@ -215,6 +228,8 @@ func (b *builder) use(files []file, fields []field, f field) error {
 		entries = files[i].entries
 	} else if f.subject == "" && len(files) == 1 {
 		entries = files[0].entries
+	} else if f.subject == "" && f.role == roleDigest && !f.member && fields[files[0].source].column == f.column-1 {
+		entries = files[0].entries // the column right after the first file's
 	}
 	first := &files[0].entries[0]
 	switch {

@@ -218,3 +218,26 @@ func TestMetalinks(t *testing.T) {
 		t.Errorf("%s, %v", summary(got), err)
 	}
 }
+
+func TestIndexesOfArchives(t *testing.T) {
+	checkList(t, "##date=2020\n#READS_PATH\tMD5\tRUN\tMATE\nftp://h/a\tMD5HEX\tR1\tftp://h/b\n", "ftp://h/a md5:MD5HEX, ftp://h/b")
+	checkList(t, "# url, then its name\nhttp://h/a\tb\n", "http://h/a >b")
+	checkList(t, "run\tfastq_ftp\tfastq_md5\nR1\t\t\nR2\th.org/a\tMD5HEX\nR3\tNA\t\n", "ftp://h.org/a md5:MD5HEX", "the first is line 2")
+	if _, err := parse(expand("run\tfastq_ftp\tfastq_md5\nR1\t\tMD5HEX\n")); err == nil {
+		t.Error("a row with a checksum and no URL is skipped")
+	}
+}
+
+func TestFormsOfJSON(t *testing.T) {
+	for _, text := range []string{
+		`{"url": "http://h/a", "size": "7"}` + "\n" + `{"url": "s3://b/c"}`,
+		`{"url": "http://h/", "urls": [{"url": "http://h/a", "size": 7}, "s3://b/c"]}`,
+		"// exported\n```json\n" + `[{"url": "http://h/a", "size": 7}, "s3://b/c"]` + "\n```\n",
+	} {
+		checkList(t, text, "http://h/a 7, s3://b/c")
+	}
+	checkList(t, `{"url": "http://h/a"}`, "http://h/a")
+	if _, err := parse("<!DOCTYPE html>\n<a href=\"http://h/a\">"); err == nil || !strings.Contains(err.Error(), "web page") {
+		t.Errorf("a web page: %v", err)
+	}
+}

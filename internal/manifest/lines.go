@@ -93,10 +93,23 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 		case p.heading(line):
 			skip = i + 1
 		case hasAddress(trimmed):
+			if skip == 0 && i > 0 {
+				p.commentedHeading(lines[i-1], line)
+			}
 			return skip
 		}
 	}
 	return skip
+}
+
+// commentedHeading reads a heading that begins with #, as in the indexes of many archives. It counts
+// only if the row below it has as many cells, separated by tabs.
+func (p *lineParser) commentedHeading(comment, row string) {
+	names, isComment := strings.CutPrefix(comment, "#")
+	cells := splitCells(strings.TrimLeft(names, "# "), '\t')
+	if isComment && !strings.Contains(names, "://") && len(cells) > 1 && len(cells) == strings.Count(row, "\t")+1 && p.namesColumns(cells) {
+		p.columns = cells
+	}
 }
 
 // maxTitleLines is the number of lines in which a heading is looked for.

@@ -75,8 +75,10 @@ func Parse(saved []byte, o Options) (List, error) {
 		err = b.parseMetalink(text)
 	case looksLikePrefetchList(text):
 		err = b.parsePrefetchList(text)
-	case looksLikeJSON(text):
-		err = b.parseJSON(text)
+	case looksLikeJSON(withoutComments(text)):
+		err = b.parseJSON(withoutComments(text))
+	case looksLikeHTML(text):
+		err = errors.New("the list is a web page; to download the files of an index page, use get -r")
 	default:
 		err = b.parseLines(string(text))
 	}
@@ -99,10 +101,10 @@ func decode(saved []byte, maxBytes int64) ([]byte, error) {
 			saved, err = io.ReadAll(io.LimitReader(r, maxBytes+1))
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the list cannot be decompressed: %w", err)
+			return nil, fmt.Errorf("the file cannot be decompressed: %w", err)
 		}
 		if int64(len(saved)) > maxBytes {
-			return nil, fmt.Errorf("the list has more than %d bytes after decompression", maxBytes)
+			return nil, fmt.Errorf("the file has more than %d bytes after decompression", maxBytes)
 		}
 	}
 	return textfile.Decode(saved)
@@ -116,6 +118,8 @@ type builder struct {
 	names map[string]fieldName
 	// unreadableSize: some size is not a number of bytes, so the others may have another unit too.
 	unreadableSize bool
+	// firstEmptyRow is the line of the first row that has no files, 0 for none.
+	firstEmptyRow int
 }
 
 // maxWarnings bounds the number of warnings of a list.

@@ -88,7 +88,7 @@ func TestParseDocuments(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{`["http://h/a"`, `{"urls": []}`, `[{"name": "a"}]`, `[17]`, `<prefetchUris><uri>http://h/a</prefetchUris>`, `<prefetchUris><uri>a</uri></prefetchUris>`} {
+	for _, text := range []string{`["http://h/a"`, `{"links": []}`, `[{"name": "a"}]`, `[17]`, `<prefetchUris><uri>http://h/a</prefetchUris>`, `<prefetchUris><uri>a</uri></prefetchUris>`} {
 		if got, err := parse(text); err == nil {
 			t.Errorf("%s: %+v", text, got)
 		}
