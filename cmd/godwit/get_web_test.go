@@ -148,6 +148,8 @@ func TestGetNamesFiles(t *testing.T) {
 	url := site(t, func(w http.ResponseWriter, r *http.Request) {
 		if name := r.URL.Query().Get("name"); name != "" {
 			w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+		} else if id, ok := strings.CutSuffix(r.URL.Path, "/archive"); ok {
+			w.Header().Set("Content-Disposition", "attachment; filename="+id[1:]+".zip")
 		} else if r.URL.Path == "/17" {
 			w.Header().Set("Content-Disposition", "attachment; filename=tides.csv")
 		}
@@ -158,6 +160,10 @@ func TestGetNamesFiles(t *testing.T) {
 	}
 	if out := mustGet(t, map[string]string{"tides.csv": "/17", "plain.txt": "/plain.txt"}, url+"/17", url+"/plain.txt", "--content-disposition"); strings.Contains(out, "hint") {
 		t.Errorf("a needless hint: %s", out)
+	}
+	mustGet(t, map[string]string{"1.zip": "/1/archive", "2.zip": "/2/archive"}, url+"/1/archive", url+"/2/archive")
+	if code, out := get(t, url+"/1/README", url+"/2/README"); code != 2 {
+		t.Errorf("two files of one name: exit %d: %s", code, out)
 	}
 	args := []string{"-P", "list"}
 	for _, path := range []string{"/get?name=a", "/get?name=%E9t%E9", "/get?name=%83%41", "/get?name=%84%41", "/b%E8", "/b%E9", "/get?name=c.tar.gz", "/get?name=c.tar.gz&2"} {

@@ -236,7 +236,7 @@ func (g *getCommand) localRequests(args []string) ([]*downloadRequest, error) {
 		}
 		all = append(all, found...)
 	}
-	return g.distinct(all)
+	return g.distinct(askOnCollision(all))
 }
 
 // endsWithDestination reports whether the last of several arguments is DEST. A DEST may be called

@@ -159,7 +159,7 @@ func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error
 	for _, o := range all {
 		o.fromMetalink = list.Metalink
 	}
-	return g.distinct(all)
+	return g.distinct(askOnCollision(all))
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"godwit/cmd/godwit/remotes"
@@ -33,21 +34,45 @@ func (g *getCommand) setName(t *pb.Transfer, name string) error {
 	return setID(t)
 }
 
-// separateNameless ends the naming by servers. If that has left several URLs with the same
-// destination, the name of each gets a hash of its URL, which is the same in the next run.
-func (g *getCommand) separateNameless(all []*downloadRequest) error {
-	destination := func(t *pb.Transfer) string { return remotes.Identity(t.GetDestination().GetUrl(), t.GetDestination()) }
+// colliding returns the downloads whose destination is also that of another URL.
+func colliding(all []*downloadRequest) []*downloadRequest {
+	destination := func(o *downloadRequest) string {
+		return remotes.Identity(o.transfer.GetDestination().GetUrl(), o.transfer.GetDestination())
+	}
 	firstID, contested := map[string]string{}, map[string]bool{}
 	for _, o := range all {
-		if key := destination(o.transfer); firstID[key] == "" {
+		if key := destination(o); firstID[key] == "" {
 			firstID[key] = o.transfer.GetId()
 		} else if firstID[key] != o.transfer.GetId() {
 			contested[key] = true
 		}
 	}
+	if len(contested) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(o *downloadRequest) bool { return !contested[destination(o)] })
+}
+
+// askOnCollision leaves the names to the servers if several URLs end in the same word without an
+// extension, such as /1/archive and /2/archive. It returns all.
+func askOnCollision(all []*downloadRequest) []*downloadRequest {
+	for _, o := range colliding(all) {
+		if !o.named && path.Ext(o.name()) == "" && locator.SchemeOf(o.transfer.GetSource().GetUrl()).TakesHTTPOptions() {
+			o.nameless, o.askedName = true, true
+		}
+	}
+	return all
+}
+
+// separateNameless ends the naming by servers. If that has left several URLs with the same
+// destination, each name that was up to the server gets a hash of its URL, which is the same in the
+// next run.
+func (g *getCommand) separateNameless(all []*downloadRequest) error {
 	for _, o := range all {
-		separate := o.nameless && contested[destination(o.transfer)]
-		if o.nameless = false; !separate {
+		o.nameless = false
+	}
+	for _, o := range colliding(all) {
+		if !o.askedName || !g.asksServerForName(o.transfer.GetSource().GetUrl()) {
 			continue
 		}
 		name := o.name()
