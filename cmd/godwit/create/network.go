@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,6 +39,8 @@ type networkFlags struct {
 	ssh     *login.SSHSettings
 	netrc   login.Netrc
 	cookies *login.Cookies
+	// askPassword, if not nil, asks once on the terminal for the password of --user.
+	askPassword func() (string, error)
 }
 
 func (f *networkFlags) add(cmd *cobra.Command) {
@@ -94,7 +97,10 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	if !proto.Equal(n, &pb.Network{}) {
 		f.network = n
 	}
-	return f.askPassword(a)
+	if f.user != "" && !f.hasSSHKey() {
+		f.askPassword = sync.OnceValues(func() (string, error) { return login.Ask(a, "Password of "+f.user) })
+	}
+	return nil
 }
 
 // loadCookies makes the cookies of the command, which both ends of a copy share.
@@ -129,16 +135,6 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 	}
 }
 
-// askPassword asks for a password on the terminal if only a name was given.
-func (f *networkFlags) askPassword(a *cli.App) error {
-	if f.user == "" || strings.Contains(f.user, ":") || f.hasSSHKey() || !cli.IsTerminal(a.Stdin) {
-		return nil
-	}
-	password, err := login.Ask(a, "Password of "+f.user)
-	f.user += ":" + password
-	return err
-}
-
 // apply adds the network options to a transfer. Credentials become a header, which is stored as a
 // secret. Those of --user take precedence over those in the URL and in the .netrc file.
 func (f *networkFlags) apply(t *pb.Transfer) error {
@@ -149,23 +145,30 @@ func (f *networkFlags) apply(t *pb.Transfer) error {
 	}
 	bare, userinfo := locator.CutLogin(remote.GetUrl())
 	remote.Url = bare
-	credentials := f.loginFor(bare, userinfo)
+	credentials, err := f.loginFor(bare, userinfo)
+	if err != nil {
+		return err
+	}
 	t.Headers = f.cookies.Add(login.Add(t.GetHeaders(), credentials), bare)
 	return f.applySSH(t, remote)
 }
 
-// loginFor returns NAME:PASSWORD for a URL, or "". The netrc file supplies what --user and the URL leave
-// out.
-func (f *networkFlags) loginFor(bare, userinfo string) string {
+// loginFor returns NAME:PASSWORD for a URL, or "". What --user and the URL leave out comes from the
+// netrc file, or else from the terminal.
+func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
-	switch {
-	case err != nil, locator.SchemeOf(bare).Hub, strings.Contains(given, ":"):
-		return cmp.Or(f.user, userinfo)
-	case given == "":
-		return f.netrc.Login(u.Hostname(), true)
+	if scheme := locator.SchemeOf(bare); err != nil || !scheme.HasHost() || scheme.Hub || strings.Contains(given, ":") {
+		return cmp.Or(f.user, userinfo), nil
 	}
-	return given + ":" + f.netrc.Password(u.Hostname(), given)
+	if given == "" {
+		return f.netrc.Login(u.Hostname(), true), nil
+	}
+	password := f.netrc.Password(u.Hostname(), given)
+	if password == "" && f.askPassword != nil {
+		password, err = f.askPassword()
+	}
+	return given + ":" + password, err
 }
 
 // dropCredentials removes the credentials that were given for the server of the original URL from

@@ -16,6 +16,7 @@ import (
 
 func TestLoginBecomesAHeader(t *testing.T) {
 	const netrc = "machine h login n password p"
+	typed := func() (string, error) { return "t", nil }
 	for name, tc := range map[string]struct {
 		flags         networkFlags
 		url, header   string
@@ -28,6 +29,8 @@ func TestLoginBecomesAHeader(t *testing.T) {
 		"name in URL":  {networkFlags{netrc: "machine h login a password b " + netrc}, "http://n@h/p", "", "http://h/p", "Basic bjpw"},
 		"name in flag": {networkFlags{user: "n", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic bjpw"},
 		"other name":   {networkFlags{user: "bob", netrc: netrc}, "http://h/p", "", "http://h/p", "Basic Ym9iOg=="},
+		"prompt":       {networkFlags{user: "bob", netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic Ym9iOnQ="},
+		"no prompt":    {networkFlags{user: "n", netrc: netrc, askPassword: typed}, "http://h/p", "", "http://h/p", "Basic bjpw"},
 		"header":       {networkFlags{user: "bob:b"}, "http://h/p", "Bearer x", "http://h/p", "Bearer x"},
 		"stranger":     {networkFlags{netrc: netrc}, "http://other/p", "", "http://other/p", ""},
 	} {

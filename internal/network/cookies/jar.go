@@ -133,12 +133,17 @@ func (j *Jar) Header(u *url.URL, given string) string {
 		}
 	}
 	now, size := time.Now(), len(strings.Join(pairs, "; "))
-	for _, c := range j.matching(u) {
-		pair := c.pair()
-		if c.expired(now) || size+len("; ")+len(pair) > maxHeader {
-			continue
-		}
-		pairs, size = append(pairs, pair), size+len("; ")+len(pair)
+	found := slices.DeleteFunc(j.matching(u), func(c cookie) bool { return c.expired(now) })
+	for _, c := range found {
+		size += len("; ") + len(c.pair())
+	}
+	for size > maxHeader && len(found) > 0 { // the oldest of those with the shortest path is left out
+		i := slices.IndexFunc(found, func(c cookie) bool { return len(c.path) == len(found[len(found)-1].path) })
+		size -= len("; ") + len(found[i].pair())
+		found = slices.Delete(found, i, i+1)
+	}
+	for _, c := range found {
+		pairs = append(pairs, c.pair())
 	}
 	return strings.Join(pairs, "; ")
 }

@@ -86,7 +86,11 @@ func TestServersCannotFillTheJar(t *testing.T) {
 	for i := range maxPerDomain + 5 {
 		j.Store(at("http://h/"), []string{fmt.Sprintf("c%d=%0100d", i, i)})
 	}
-	if size := len(j.Header(at("http://h/"), "")); len(j.byDomain) != maxDomains || len(j.byDomain["h"]) != maxPerDomain || size > maxHeader {
+	header := j.Header(at("http://h/"), "")
+	if !strings.Contains(header, fmt.Sprintf("c%d=", maxPerDomain+4)) {
+		t.Error("the newest cookie is not sent")
+	}
+	if size := len(header); len(j.byDomain) != maxDomains || len(j.byDomain["h"]) != maxPerDomain || size > maxHeader {
 		t.Errorf("%d domains, %d cookies, a header of %d bytes", len(j.byDomain), len(j.byDomain["h"]), size)
 	}
 }
