@@ -1,14 +1,24 @@
-// Package ui is the web page of a node: static files that call its API. They hold no
-// data, so anybody may have them; what they show takes a token where the API does.
+// Package ui is the web page of a node: static files that call its API. The files hold no
+// data and need no token.
+//
+// static/app.js maps addresses to screens, static/lib has what the screens share, and each other
+// folder has the screens of one section. There is no build step.
 package ui
 
 import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
 	"crypto/sha256"
 	"embed"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 )
 
 // Path is where a node serves the page.
@@ -17,59 +27,79 @@ const Path = "/ui/"
 //go:embed static
 var static embed.FS
 
-// policy lets the page load nothing but its own files, and talk to nobody but its node.
+// policy restricts the page to its own files and to the API of its node.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"form-action 'none'; frame-ancestors 'none'; base-uri 'none'"
 
+// file is a file of the page, ready to be served.
+type file struct {
+	plain, gzipped []byte
+	// digest is the base of the entity tags of both encodings.
+	digest string
+}
+
+// files returns all files by their path below static. They are compressed at the first request.
+var files = sync.OnceValue(func() map[string]file {
+	all := make(map[string]file)
+	err := fs.WalkDir(static, "static", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		plain, err := static.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		var gzipped bytes.Buffer
+		w := gzip.NewWriter(&gzipped)
+		_, err = w.Write(plain)
+		err = errors.Join(err, w.Close())
+		all[strings.TrimPrefix(path, "static/")] = file{plain, gzipped.Bytes(), fmt.Sprintf("%x", sha256.Sum256(plain))}
+		return err
+	})
+	if err != nil {
+		panic(err) // reading and writing happen in memory
+	}
+	return all
+})
+
 // Handler serves the page below [Path].
 func Handler() http.Handler {
-	files, err := fs.Sub(static, "static")
-	if err != nil {
-		panic(err) // the name is a constant
-	}
-	tags := etags(files)
-	serve := http.StripPrefix(Path, http.FileServerFS(files))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
 		header.Set("Content-Security-Policy", policy)
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Referrer-Policy", "no-referrer")
-		// A new version of the program is a new page at once.
+		// Browsers revalidate, so that they get the new page right after an upgrade.
 		header.Set("Cache-Control", "no-cache")
-		name := strings.TrimPrefix(r.URL.Path, Path)
-		if name == "" {
-			name = "index.html"
+		header.Set("Vary", "Accept-Encoding")
+		name := cmp.Or(strings.TrimPrefix(r.URL.Path, Path), "index.html")
+		f, found := files()[name]
+		if !found {
+			http.NotFound(w, r)
+			return
 		}
-		if tag := tags[name]; tag != "" {
-			header.Set("ETag", tag)
+		content, tag := f.plain, f.digest
+		if acceptsGzip(r) {
+			content, tag = f.gzipped, tag+"-gzip"
+			header.Set("Content-Encoding", "gzip")
 		}
-		serve.ServeHTTP(w, r)
+		header.Set("ETag", `"`+tag+`"`)
+		http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(content))
 	})
 }
 
-// etags names the content of each file.
-func etags(files fs.FS) map[string]string {
-	tags := make(map[string]string)
-	names, err := fs.Glob(files, "*")
-	if err != nil {
-		panic(err) // the pattern is a constant
-	}
-	for _, name := range names {
-		content, err := fs.ReadFile(files, name)
-		if err != nil {
-			panic(err) // it lies in this program
-		}
-		tags[name] = fmt.Sprintf(`"%x"`, sha256.Sum256(content))
-	}
-	return tags
+// acceptsGzip reports whether a request names gzip without a weight, as browsers do. The plain
+// file is acceptable to all other clients.
+func acceptsGzip(r *http.Request) bool {
+	return slices.Contains(strings.Split(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), " ", ""), ","), "gzip")
 }
 
-// Redirect leads browsers that ask for the root of a node to the page, and leaves all
-// else to next.
+// Redirect sends browsers that request the root of a node to the page, and passes other
+// requests to next.
 func Redirect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html") {
-			// Relative, for a proxy may serve the node below a path of its own.
+			// The location is relative, because a proxy may serve the node below a prefix.
 			w.Header().Set("Location", strings.TrimPrefix(Path, "/"))
 			w.WriteHeader(http.StatusFound)
 			return

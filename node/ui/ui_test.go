@@ -1,38 +1,93 @@
 package ui
 
 import (
-	"io/fs"
+	"compress/gzip"
+	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"path"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-// maxPage is what all files together may have, in bytes.
-const maxPage = 60_000
+// maxFirstLoad bounds the bytes that a browser loads before it shows a screen: half a second at
+// 1 Mbit/s. Any screen can be the first, because its address can be a bookmark.
+const maxFirstLoad = 60_000
 
-// The page comes with a slow link, and what it shows comes from strangers.
-func TestFilesAreFewAndTakeNoMarkup(t *testing.T) {
-	size := 0
-	err := fs.WalkDir(static, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		content, err := fs.ReadFile(static, path)
-		size += len(content)
-		for _, markup := range []string{"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "http://", "https://", " style=", "<script>"} {
-			text := strings.ReplaceAll(string(content), "http://www.w3.org/2000/svg", "")
-			if strings.Contains(text, markup) {
-				t.Errorf("%s has %s", path, markup)
-			}
-		}
-		return err
-	})
+var (
+	staticImport = regexp.MustCompile(`(?m)^import .* from '(.+)';$`)
+	screenModule = regexp.MustCompile(`(?:list|detail): '(.+?)'`)
+	linkedFile   = regexp.MustCompile(`(?:href|src)="([^#"]+)"`)
+)
+
+// fetch requests a file as a browser does, and returns its text and the size of the response's body.
+func fetch(t *testing.T, name string) (text string, size int) {
+	t.Helper()
+	request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, Path+name, nil)
+	request.Header.Set("Accept-Encoding", "gzip, deflate, br, zstd")
+	response := httptest.NewRecorder()
+	Handler().ServeHTTP(response, request)
+	size = response.Body.Len()
+	body, err := gzip.NewReader(response.Body)
+	if err != nil {
+		t.Fatalf("%s has the status %d: %v", name, response.Code, err)
+	}
+	content, err := io.ReadAll(body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if size > maxPage {
-		t.Errorf("the page has %d bytes, more than %d", size, maxPage)
+	return string(content), size
+}
+
+// load adds a file and the files that it needs to sizes.
+func load(t *testing.T, name string, sizes map[string]int) {
+	t.Helper()
+	if _, loaded := sizes[name]; loaded {
+		return
+	}
+	var text string
+	text, sizes[name] = fetch(t, name)
+	references := staticImport
+	if path.Ext(name) == ".html" {
+		references = linkedFile
+	}
+	for _, match := range references.FindAllStringSubmatch(text, -1) {
+		load(t, path.Join(path.Dir(name), match[1]), sizes)
+	}
+}
+
+func TestEachScreenLoadsFastOverASlowLink(t *testing.T) {
+	used := map[string]int{}
+	for _, match := range screenModule.FindAllStringSubmatch(string(files()["app.js"].plain), -1) {
+		screen, sizes, total := path.Clean(match[1]), map[string]int{}, 0
+		load(t, "index.html", sizes)
+		load(t, screen, sizes)
+		for _, size := range sizes {
+			total += size
+		}
+		if t.Logf("%s loads %d bytes", screen, total); total > maxFirstLoad {
+			t.Errorf("%s loads more than %d bytes", screen, maxFirstLoad)
+		}
+		maps.Copy(used, sizes)
+	}
+	for name := range files() {
+		if _, counted := used[name]; !counted {
+			t.Errorf("no screen loads %s, or this test does not recognize its import", name)
+		}
+	}
+}
+
+// Names and messages on the page come from untrusted servers.
+func TestFilesInsertNoMarkup(t *testing.T) {
+	for name, f := range files() {
+		text := strings.ReplaceAll(string(f.plain), "http://www.w3.org/2000/svg", "")
+		for _, markup := range []string{"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "http://", "https://", " style=", "<script>"} {
+			if strings.Contains(text, markup) {
+				t.Errorf("%s has %s", name, markup)
+			}
+		}
 	}
 }
 
@@ -48,7 +103,7 @@ func TestHandler(t *testing.T) {
 		handler.ServeHTTP(answer, request)
 		return answer.Result()
 	}
-	for path, kind := range map[string]string{"": "text/html", "app.js": "text/javascript", "style.css": "text/css", "icon.svg": "image/svg+xml"} {
+	for path, kind := range map[string]string{"": "text/html", "lib/api.js": "text/javascript", "style.css": "text/css", "icon.svg": "image/svg+xml"} {
 		answer := get(Path + path)
 		if answer.StatusCode != http.StatusOK || !strings.HasPrefix(answer.Header.Get("Content-Type"), kind) {
 			t.Errorf("%q: %d, %s", path, answer.StatusCode, answer.Header.Get("Content-Type"))
@@ -60,8 +115,15 @@ func TestHandler(t *testing.T) {
 			t.Errorf("%q, asked for again: %d", path, again.StatusCode)
 		}
 	}
-	if answer := get(Path + "nothing.js"); answer.StatusCode != http.StatusNotFound {
-		t.Errorf("a file that is not there: %d", answer.StatusCode)
+	for _, accepted := range []string{"", "br", "gzip;q=0"} {
+		if got, _ := io.ReadAll(get(Path, "Accept-Encoding", accepted).Body); !strings.HasPrefix(string(got), "<!doctype html>") {
+			t.Errorf("a client that accepts %q gets %.20q", accepted, got)
+		}
+	}
+	for _, name := range []string{"nothing.js", "lib/"} {
+		if answer := get(Path + name); answer.StatusCode != http.StatusNotFound {
+			t.Errorf("%s is not a file, but has the status %d", name, answer.StatusCode)
+		}
 	}
 }
 

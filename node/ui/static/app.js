@@ -1,178 +1,140 @@
-// The frame of the page: which screen is on, its life, sign-in and theme.
+// The frame of the page: routing, header, footer and sign-in.
 
-import { Failure, call, onSignIn, token } from './api.js';
-import { ask } from './dialog.js';
-import { h, render } from './dom.js';
-import { decoded } from './words.js';
-import * as add from './add.js';
-import * as nodes from './nodes.js';
-import * as sets from './sets.js';
-import * as transfer from './transfer.js';
-import * as transfers from './transfers.js';
+import { onSignIn, token } from './lib/api.js';
+import { ask } from './lib/dialog.js';
+import { $, h, render } from './lib/dom.js';
+import { decoded } from './lib/format.js';
+import { Page } from './lib/page.js';
+import { caller, identify, may, namespaceAddress } from './lib/session.js';
 
-const screens = { transfers, transfer, add, sets, nodes };
-const links = [['transfers', 'Transfers'], ['sets', 'Sets'], ['nodes', 'Nodes'], ['add', 'Add']];
-const hiddenFor = 10_000; // ms until a page that nobody sees is left alone
-const frame = 250; // ms between two drawings at least
+// The sections, by the first part of the address. list is the module of #/SECTION and detail that
+// of #/SECTION/ID; a module is loaded when it is first shown. The header links to a section if
+// the caller may call its method.
+const sections = {
+  transfers: { label: 'Transfers', list: './transfers/list.js', detail: './transfers/detail.js', method: 'TransferService/ListTransfers' },
+  syncs: { label: 'Syncs', list: './syncs/list.js', detail: './syncs/detail.js', method: 'SyncService/ListSyncs' },
+  warm: { label: 'Warm sets', list: './warm/list.js', detail: './warm/detail.js', method: 'WarmService/ListWarmSets' },
+  sets: { label: 'Groups', list: './groups/list.js', method: 'GroupService/ListGroups' },
+  links: { label: 'Links', list: './cluster/links.js', method: 'ClusterService/ListLinks' },
+  nodes: { label: 'Nodes', list: './cluster/nodes.js', method: 'ClusterService/ListNodes' },
+  add: { label: 'Add', list: './transfers/add.js', method: 'TransferService/CreateTransfer' },
+};
+const themes = [['', 'Auto'], ['light', 'Light'], ['dark', 'Dark']];
+const themeKey = 'godwit-theme';
+const hiddenTimeout = 10_000; // ms until a hidden page stops its requests
 
-const $ = (selector) => document.querySelector(selector);
+let route;
+let page;
 
-// Page is what is on screen. A screen is run(page), which loads, follows and returns
-// when it wants to load again, and view(page), which describes what is to be seen.
-class Page {
-  constructor(route) {
-    const [path, query] = route.split('?');
-    const [screen, ...ids] = path.replace(/^#?\/?/, '').split('/').map(decoded);
-    this.name = screen === 'transfers' && ids.length > 0 ? 'transfer' : Object.hasOwn(screens, screen) ? screen : 'transfers';
-    this.screen = screens[this.name];
-    this.ids = ids;
-    this.params = new URLSearchParams(query);
-  }
-
-  // changed draws soon, but not for each of many changes.
-  changed() {
-    this.timer ??= setTimeout(() => this.draw(), Math.max(0, (this.drawn ?? 0) + frame - performance.now()));
-  }
-
-  draw() {
-    clearTimeout(this.timer);
-    this.timer = undefined;
-    if (this !== current || !this.shown) return;
-    this.drawn = performance.now();
-    document.title = `${this.screen.title(this)} – godwit`;
-    render($('main'), this.screen.view(this));
-  }
-
-  // say tells what has happened to those who see and to those who listen.
-  say(text) {
-    this.said = text;
-    $('#said').textContent = text;
-    this.draw();
-  }
-
-  // act carries out what a button says, tells how it went, and loads again.
-  async act(text, method, request) {
-    this.say(`${text} …`);
-    try {
-      await call(method, request);
-      this.say(`${text}: done.`);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      this.say(`${text}: ${error.message}`);
-    }
-    this.wake();
-  }
-
-  // live runs the screen again and again, until another is on.
-  async live() {
-    for (let wait = 1; this === current && !this.left;) {
-      const attempt = new AbortController();
-      this.signal = attempt.signal;
-      this.stop = () => attempt.abort();
-      try {
-        await this.screen.run(this);
-      } catch (error) {
-        if (attempt.signal.aborted) return;
-        if (!(error instanceof Failure)) throw error;
-        if (!error.passing) return this.fail(error);
-        if (this.loaded) wait = 1;
-        this.loaded = false;
-        const seconds = wait * (0.75 + Math.random() / 2);
-        trouble(`${error.message} Trying again in ${Math.ceil(seconds)} s.`);
-        await this.sleep(seconds * 1000);
-        wait = Math.min(30, wait * 2);
-      } finally {
-        attempt.abort();
-      }
-    }
-  }
-
-  wake() {}
-
-  // sleep ends early when somebody wakes or leaves the page.
-  sleep(ms = 2 ** 31 - 1) {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.wake = () => { clearTimeout(timer); resolve(); };
-      this.signal.addEventListener('abort', this.wake);
-    });
-  }
-
-  fail(error) {
-    this.shown = false;
-    render($('main'), [h('h1', {}, 'This cannot be shown'), h('p', { role: 'alert' }, error.message),
-      h('p', {}, h('a', { href: '#/transfers' }, 'All transfers'))]);
-  }
-
-  // ready is called by a screen when it has what it shows.
-  ready() {
-    this.loaded = this.shown = true;
-    trouble('');
-    this.draw();
-  }
+function parseRoute(hash) {
+  const [path, query] = hash.split('?');
+  const [first, id] = path.replace(/^#?\/?/, '').split('/').map(decoded);
+  const section = Object.hasOwn(sections, first) ? first : 'transfers';
+  const { list, detail } = sections[section];
+  return { section, id, module: (id && section === first && detail) || list, params: new URLSearchParams(query) };
 }
 
-let current;
-
-function trouble(text) {
-  $('#trouble').textContent = text;
-  document.body.classList.toggle('stale', text !== '');
-}
-
-// open goes where the address says. What is on screen stays until its successor of the
-// same kind has something to show, so that a person can go on typing.
+// open shows the screen that the address names. If only parameters have changed, the old content
+// stays until the new content is loaded, so that the user can keep typing.
 function open() {
-  const before = current;
-  before?.stop?.();
-  current = new Page(location.hash);
-  header();
-  if (before?.name !== current.name) {
+  const previous = route;
+  page?.close();
+  route = parseRoute(location.hash);
+  page = new Page(route, prepare);
+  drawHeader();
+  if (previous?.module !== route.module || previous.id !== route.id) {
     render($('main'), [h('p', {}, 'Loading …')]);
-    if (before) $('main').focus();
+    if (previous) $('main').focus();
     window.scrollTo(0, 0);
   }
-  return current.live();
+  page.start();
 }
 
-function header() {
-  const on = current.name === 'transfer' ? 'transfers' : current.name;
-  const theme = localStorage.getItem('godwit-theme') ?? '';
-  document.documentElement.dataset.theme = theme;
+// prepare identifies the user. An address without a section leads to the first one that the user's
+// role allows.
+async function prepare(signal) {
+  await identify(signal);
+  drawHeader();
+  const first = Object.keys(sections).find((name) => may(sections[name].method));
+  if (!location.hash && first && first !== route.section) location.replace(`#/${first}`);
+}
+
+function identity() {
+  const { name, role, namespace, namespaces } = caller;
+  const select = (event) => location.assign(namespaceAddress(event.target.value, route.section));
+  return h('div', { key: 'identity', class: 'identity' },
+    h('small', {}, 'Namespace'),
+    namespaces.length > 1
+      ? h('select', { name: 'namespace', 'aria-label': 'Namespace', onchange: select },
+        namespaces.map((value) => h('option', { value, selected: value === namespace }, value)))
+      : h('b', {}, namespace),
+    h('small', {}, 'Role'),
+    h('span', { title: `The role of ${name}` }, role));
+}
+
+function drawHeader() {
   render($('header'), [
     h('a', { class: 'brand', href: '#/transfers' }, 'godwit'),
-    h('nav', { 'aria-label': 'Screens' }, links.map(([to, text]) => h('a', { href: `#/${to}`, 'aria-current': on === to ? 'page' : null }, text))),
-    h('select', { 'aria-label': 'Colours', onchange: (e) => { localStorage.setItem('godwit-theme', e.target.value); header(); } },
-      [['', 'Auto'], ['light', 'Light'], ['dark', 'Dark']].map(([value, text]) => h('option', { value, selected: value === theme }, text))),
-    token.get() && h('button', { onclick: () => { token.clear(); open(); } }, 'Sign out'),
+    h('nav', { 'aria-label': 'Sections' }, Object.entries(sections).map(([name, { label, method }]) => may(method)
+      && h('a', { key: name, href: `#/${name}`, 'aria-current': name === route.section ? 'page' : null }, label))),
+    caller && identity(),
+    token.get() && h('button', { onclick: signOut }, 'Sign out'),
   ]);
 }
 
-// One dialog serves all calls that wait for a token.
-let asking;
+function drawFooter() {
+  const theme = localStorage.getItem(themeKey) ?? '';
+  document.documentElement.dataset.theme = theme;
+  const onchange = (event) => {
+    localStorage.setItem(themeKey, event.target.value);
+    drawFooter();
+  };
+  render($('footer'), [h('label', {}, 'Theme ', h('select', { onchange }, themes.map(([value, text]) => h('option', { value, selected: value === theme }, text))))]);
+}
+
+function signOut() {
+  token.clear();
+  location.assign(namespaceAddress(''));
+}
+
+// All calls that wait for a token share one dialog.
+let signingIn;
 onSignIn((problem) => {
-  asking ??= ask({
-    title: 'Sign in', text: 'This server wants an API token: a line of its token file.', problem, action: 'Sign in', must: true,
+  signingIn ??= ask({
+    title: 'Sign in', text: 'This server requires an API token.', problem, action: 'Sign in', required: true,
     fields: [
       { name: 'token', label: 'API token', type: 'password', required: true, autocomplete: 'current-password' },
       { name: 'remember', label: 'Remember on this device', type: 'checkbox' },
     ],
-  }).then((answer) => {
-    asking = undefined;
-    token.set(answer.token.trim(), answer.remember);
-    header();
+  }).then((values) => {
+    token.set(values.token.trim(), values.remember);
+    if (!caller) {
+      signingIn = undefined;
+      return drawHeader();
+    }
+    // The new token may have another role or namespace, so the waiting calls must never be repeated.
+    location.reload();
+    return new Promise(() => {});
   });
-  return asking;
+  return signingIn;
 });
 
-// Speeds and times go on although nothing is told.
-setInterval(() => { if (!document.hidden) current.changed(); }, 1000);
+// Speeds and ages change even if the server sends nothing.
+setInterval(() => { if (!document.hidden) page.changed(); }, 1000);
 
-let leaving;
+// A page that the browser restores from its history may have missed a sign-out.
+window.addEventListener('pageshow', (event) => { if (event.persisted) location.reload(); });
+
+let hiddenTimer;
 document.addEventListener('visibilitychange', () => {
-  clearTimeout(leaving);
-  if (document.hidden) leaving = setTimeout(() => { current.left = true; current.stop(); }, hiddenFor);
-  else if (current.left) { current.left = false; current.live(); }
+  clearTimeout(hiddenTimer);
+  if (document.hidden) hiddenTimer = setTimeout(() => page.stop(), hiddenTimeout);
+  else page.start();
 });
 window.addEventListener('hashchange', open);
-$('.skip').onclick = (event) => { event.preventDefault(); $('main').focus(); };
+$('.skip').onclick = (event) => {
+  event.preventDefault();
+  $('main').focus();
+};
+drawFooter();
 open();

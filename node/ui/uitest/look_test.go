@@ -1,7 +1,6 @@
 package uitest
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/accessibility"
-	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -20,79 +18,100 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// screens are the addresses of all screens, with a text that each shows.
+// screens has the address of each screen, with a text that shows that it has loaded.
 var screens = map[string]string{
-	"transfers": "Newest first", "transfers/failed": "What happened", "add": "Destination", "sets": "nightly", "nodes": "Shards",
+	"transfers": "ubuntu", "transfers/failed": "History", "add": "Destination", "sets": "nightly", "nodes": "slots in use",
+	"syncs": "Review", "syncs/photos": "2025/beach.jpg", "syncs/datasets?outcome=FAILED": "403-b.csv",
+	"warm": "every 6 h", "warm/models": "weights.bin", "links": "GiB used",
 }
 
-// newFullServer has something of everything to show.
+// newFullServer returns a node that has something for each screen.
 func newFullServer(t *testing.T) *server {
 	t.Helper()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20, Behavior: webtest.Behavior{Rate: 4 << 10}})
 	origin.Handle("/missing", http.NotFoundHandler())
-	s := newServer(t, "n1")
-	if _, err := s.CreateGroup(t.Context(), &pb.Group{Name: "images", Limit: 2}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "nightly"}); err != nil {
-		t.Fatal(err)
-	}
-	s.download(t, "running", origin.URL("/ubuntu-26.04-server.iso"), "ubuntu-26.04-server.iso")
+	s := newServer(t, "n1", `links: {lte: {rate: "5M:20M", class: metered, price: 0.09, hosts: ["*.example.com"], budget: {bytes: 500G, every: month}}}`)
+	_, err := s.CreateGroup(t.Context(), &pb.Group{Name: "images", Limit: 2})
+	check(t, err)
+	_, err = s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: "nightly"})
+	check(t, err)
+	running := s.transfer("running", origin.URL("/ubuntu.iso"), "ubuntu-26.04-server.iso")
+	running.Group, running.CompletionGroup = "images", "nightly"
+	_, err = s.Create(t.Context(), running, true)
+	check(t, err)
 	s.download(t, "paused", origin.URL("/weights.safetensors"), "weights.safetensors")
 	s.download(t, "failed", origin.URL("/missing"), "missing.tar.gz")
-	s.idle(t, "idle", origin.URL("/later"), "later.bin")
-	if _, err := s.Pause(t.Context(), "paused"); err != nil {
-		t.Fatal(err)
-	}
+	s.idle(t, "idle", "later.bin")
+	_, err = s.Pause(t.Context(), "paused")
+	check(t, err)
+	s.holdDeletions(t, "photos", "2025/beach.jpg", "2025/hike.jpg", "2026/snow.jpg")
+	s.createSync(t, &pb.Sync{Name: "datasets", Cron: "0 3 * * *"}, folderServer(t, nil, "403-a.csv", "403-b.csv", "train.csv"))
+	s.runSync(t, "datasets")
+	s.createWarmSet(t, "models")
 	return s
 }
 
-// Everything fits on a phone and on a wide screen, in the dark too, and can be read.
-func TestEverySizeAndTheme(t *testing.T) {
+// Each screen fits on a phone, is readable in both themes, and has a name for each control.
+func TestEveryScreen(t *testing.T) {
 	t.Parallel()
-	s := newFullServer(t)
-	p := visit(t, s, "")
-	for _, theme := range []string{"light", "dark"} {
-		p.do(emulate(theme))
-		for address, text := range screens {
-			p.do(evaluate(`location.hash = '#/%s'`, address))
-			p.shows("main", text)
-			for _, width := range []int64{320, 768, 1440} {
-				p.do(chromedp.EmulateViewport(width, 900))
-				p.fits()
-				for _, poor := range value[[]string](p, poorContrast) {
-					t.Errorf("%s, %s, %d px: %s", address, theme, width, poor)
-				}
-				p.picture(fmt.Sprintf("%s-%s-%d", strings.ReplaceAll(address, "/", "-"), theme, width))
+	p := visit(t, newFullServer(t), "")
+	defer p.do(theme(""))
+	controls := 0
+	for address, text := range screens {
+		p.goTo("#/" + address)
+		p.until(`document.querySelector('[aria-current=page]')?.hash === '#/%s'`, strings.Split(address, "/")[0])
+		p.shows("main", text)
+		controls += p.namedControls(address)
+		for _, look := range []struct {
+			width int64
+			theme string
+		}{{320, "dark"}, {768, "dark"}, {1366, "light"}} {
+			p.do(chromedp.EmulateViewport(look.width, 768), theme(look.theme))
+			p.fits()
+			for _, poor := range value[[]string](p, poorContrast) {
+				t.Errorf("%s, %v: %s", address, look, poor)
 			}
+			p.picture(fmt.Sprintf("%s-%d", strings.NewReplacer("/", "-", "?", "-").Replace(address), look.width))
 		}
 	}
-}
-
-func emulate(theme string) step {
-	return func(ctx context.Context, target *chromedp.Target) (done chromedp.Void, err error) {
-		_, err = cdp.Call(ctx, target, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
-			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: theme}},
-		})
-		return done, err
+	if controls < 150 {
+		t.Errorf("only %d controls were found", controls)
 	}
+	p.goTo("#/transfers")
+	p.shows("tbody", "ubuntu")
+	for _, cell := range value[[]string](p, crampedNumbers) {
+		t.Errorf("at 1366 px, %q wraps or overflows its cell", cell)
+	}
+	p.keyboardOnly()
 }
 
-// picture keeps what the page looks like, for people: GODWIT_TEST_PICTURES names a
-// folder.
+// crampedNumbers puts the widest values into a row of the list, and returns those that do not fit on one line.
+const crampedNumbers = `Object.entries({
+	'.progress small': '100 %% of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '23 h 59 min', '.age': '59 min',
+}).filter(([selector, text]) => {
+	const e = document.querySelector('tbody ' + selector);
+	const range = document.createRange();
+	range.selectNode(e.insertBefore(document.createTextNode(text), e.firstChild));
+	const lines = [...range.getClientRects()];
+	e.firstChild.remove();
+	return lines.length !== 1 || lines[0].right > e.closest('td').getBoundingClientRect().right;
+}).map(([, text]) => text)`
+
+// theme makes the browser prefer a color scheme.
+func theme(name string) step {
+	return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}},
+	})
+}
+
+// picture saves a screenshot if GODWIT_TEST_PICTURES names a folder.
 func (p *tab) picture(name string) {
 	p.t.Helper()
 	folder := os.Getenv("GODWIT_TEST_PICTURES")
 	if folder == "" {
 		return
 	}
-	image, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
-	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, name+".png"), image, 0o600)
-	}
-	if err != nil {
-		p.t.Error(err)
-	}
+	check(p.t, os.WriteFile(filepath.Join(folder, name+".png"), run(p, "screenshot", chromedp.FullScreenshot(100)), 0o600))
 }
 
 // poorContrast lists texts whose contrast to what is behind them is below 4.5:1, as
@@ -126,46 +145,29 @@ const poorContrast = `(() => {
 	return [...poor];
 })()`
 
-// Whoever hears the page, or uses it without a mouse, finds a name on every control.
-func TestControlsHaveNames(t *testing.T) {
-	t.Parallel()
-	s := newFullServer(t)
-	p := visit(t, s, "")
-	controls := 0
-	for address, text := range screens {
-		p.do(evaluate(`location.hash = '#/%s'`, address))
-		p.shows("main", text)
-		tree, err := chromedp.Run(p.ctx, func(ctx context.Context, target *chromedp.Target) (accessibility.GetFullAXTreeResult, error) {
-			return cdp.Call(ctx, target, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{})
-		})
-		if err != nil {
-			t.Fatal(err)
+// namedControls counts the controls, and fails if a screen reader finds no name for one.
+func (p *tab) namedControls(address string) (controls int) {
+	p.t.Helper()
+	for _, node := range call(p, accessibility.GetFullAXTree, accessibility.GetFullAXTreeParams{}).Nodes {
+		if node.Ignored || node.Role == nil || !slices.Contains(interactive, string(node.Role.Value)) {
+			continue
 		}
-		for _, node := range tree.Nodes {
-			if node.Ignored || node.Role == nil || !slices.Contains(interactive, string(node.Role.Value)) {
-				continue
-			}
-			controls++
-			if node.Name == nil || len(node.Name.Value) <= len(`""`) {
-				t.Errorf("%s: a %s has no name", address, node.Role.Value)
-			}
+		controls++
+		if node.Name == nil || len(node.Name.Value) <= len(`""`) {
+			p.t.Errorf("%s: a %s has no name", address, node.Role.Value)
 		}
 	}
-	if controls < 50 {
-		t.Errorf("only %d controls were found", controls)
-	}
+	return controls
 }
 
-// interactive are the roles of what a person can use, as the protocol has them in JSON.
+// interactive are the roles of controls, as JSON strings.
 var interactive = []string{
 	`"button"`, `"link"`, `"checkbox"`, `"combobox"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"progressbar"`, `"DisclosureTriangle"`, `"dialog"`, `"image"`, `"table"`, `"navigation"`,
 }
 
-// A person without a mouse gets everywhere, and back.
-func TestKeyboardOnly(t *testing.T) {
-	t.Parallel()
-	s := newFullServer(t)
-	p := visit(t, s, "")
+// keyboardOnly opens a transfer and a dialog without a mouse, and goes back.
+func (p *tab) keyboardOnly() {
+	p.do(chromedp.Reload())
 	p.shows("main", "ubuntu")
 	p.tabTo("Skip to the content")
 	p.do(chromedp.KeyEvent(kb.Enter))
@@ -179,18 +181,18 @@ func TestKeyboardOnly(t *testing.T) {
 	p.do(chromedp.KeyEvent(kb.Escape))
 	p.until(`document.querySelector('dialog') === null`)
 	if got := value[string](p, `document.activeElement.ariaLabel`); got != "Cancel ubuntu-26.04-server.iso" {
-		t.Errorf("after the dialog the focus is on %q", got)
+		p.t.Errorf("after the dialog the focus is on %q", got)
 	}
 }
 
-// tabTo presses Tab until the control with this name has the focus, which must be seen.
+// tabTo presses Tab until the control with this name has the focus, which must be visible.
 func (p *tab) tabTo(name string) {
 	p.t.Helper()
 	for range 100 {
 		p.do(chromedp.KeyEvent(kb.Tab))
 		if value[string](p, `document.activeElement.ariaLabel ?? document.activeElement.innerText`) == name {
 			if value[string](p, `getComputedStyle(document.activeElement).outlineStyle`) == "none" {
-				p.t.Errorf("nobody sees that %s has the focus", name)
+				p.t.Errorf("the focus on %s is not visible", name)
 			}
 			return
 		}

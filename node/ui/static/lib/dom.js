@@ -1,12 +1,14 @@
-// A page is described as a tree of plain objects; render makes the document match
-// it and touches only what differs, so focus, selection and scrolling stay. What
-// comes from outside becomes text or the value of an attribute, never markup.
+// A screen is described as a tree of plain objects. render updates only the nodes that differ,
+// which preserves focus, selection and scroll position. Data becomes text or the value of an
+// attribute, never markup.
 
 const svg = 'http://www.w3.org/2000/svg';
 const properties = new Set(['value', 'checked', 'disabled', 'indeterminate', 'selected']);
 
-// h describes an element. A key marks one among its siblings; null, false and '' are
-// no children.
+export const $ = (selector) => document.querySelector(selector);
+
+// h describes an element. A key identifies the element among its siblings. Children that are
+// null, false or '' are left out.
 export function h(tag, props, ...children) {
   return { tag, props: props ?? {}, children };
 }
@@ -54,7 +56,7 @@ function update(node, w) {
   const before = node.described?.props ?? {};
   for (const name of Object.keys(before)) if (!(name in w.props)) set(node, name, null);
   render(node, w.children);
-  // After its children: the value of a select is one of them.
+  // Children come first, because the value of a select names one of its options.
   for (const [name, value] of Object.entries(w.props)) {
     if (before[name] !== value || name === 'checked') set(node, name, value);
   }

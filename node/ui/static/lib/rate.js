@@ -1,12 +1,12 @@
-// How fast transfers are, from what the stream tells of them.
+// Speeds of transfers and syncs, computed from their reported progress.
 
-const span = 5000; // ms over which a rate is the mean
+const span = 5000; // ms over which a rate is averaged
 const kept = 5 * 60 * 1000;
 const seen = new Map();
 
-// observe notes how many bytes a transfer has moved by now. One that loses what was on
-// its way, or begins again, moves it once more. A node that takes it over needs a
-// moment to find all that is stored; what was reached before stays reached meanwhile.
+// observe records the progress of t. Bytes that are lost and transferred again count twice.
+// t.reached is the highest progress since the last restart: a node that takes over a transfer
+// reports less for a moment.
 export function observe(t) {
   const now = performance.now();
   const restarts = t.progress?.restarts;
@@ -21,7 +21,7 @@ export function observe(t) {
   if (seen.size > 1000) seen.delete(seen.keys().next().value);
 }
 
-// rate is in bytes a second, or undefined until it is known.
+// rate is in bytes per second, or undefined until it is known.
 export function rate(t) {
   return t.status === 'RUNNING' ? rateAt(seen.get(t.id) ?? [], performance.now()) : undefined;
 }
@@ -34,7 +34,7 @@ function rateAt(samples, until) {
   return last.now - first.now < 200 ? undefined : ((last.moved - first.moved) / (last.now - first.now)) * 1000;
 }
 
-// history are the rates of the last minutes, one a second, oldest first.
+// history returns the rates of the last minutes, one per second, oldest first.
 export function history(t) {
   const samples = seen.get(t.id) ?? [];
   const now = performance.now();

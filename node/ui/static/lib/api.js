@@ -1,0 +1,108 @@
+// Calls of the API. The token is sent in a header, never in a URL.
+
+const base = new URL('../', document.baseURI);
+const tokenKey = 'godwit-token';
+
+// The namespace is part of the page's URL, so that bookmarks and shared links keep it.
+let namespace = new URLSearchParams(location.search).get('namespace');
+export const useNamespace = (name) => { namespace = name; };
+
+export const token = {
+  get: () => sessionStorage.getItem(tokenKey) ?? localStorage.getItem(tokenKey),
+  set(value, remember) {
+    this.clear();
+    (remember ? localStorage : sessionStorage).setItem(tokenKey, value);
+  },
+  clear() {
+    sessionStorage.removeItem(tokenKey);
+    localStorage.removeItem(tokenKey);
+  },
+};
+
+// Failure is an error of the API. The status is 0 if the server did not respond.
+export class Failure extends Error {
+  constructor(status, { code = '', message = '', field = '' }) {
+    super(message);
+    Object.assign(this, { status, code, field });
+  }
+
+  // A transient failure may be gone at the next attempt, such as that of a starting node.
+  get transient() {
+    return this.status === 0 || this.status === 429 || this.status >= 500;
+  }
+}
+
+export const connectionLost = () => new Failure(0, { message: 'The connection was lost.' });
+
+// apiURL resolves a path of the API, which a proxy may serve below a prefix.
+export const apiURL = (path) => new URL(path.replace(/^\//, ''), base);
+
+// signIn asks the user for a token.
+let signIn = () => Promise.reject(new Error('no sign-in'));
+export const onSignIn = (ask) => { signIn = ask; };
+
+// send returns a successful response or throws a Failure.
+export async function send(path, { type = 'application/json', ...init }) {
+  for (;;) {
+    const used = token.get();
+    const headers = { 'Content-Type': type };
+    if (used) headers.Authorization = `Bearer ${used}`;
+    if (namespace) headers['Godwit-Namespace'] = encodeURIComponent(namespace);
+    let response;
+    try {
+      response = await fetch(apiURL(path), { ...init, headers, cache: 'no-store' });
+    } catch (error) {
+      throw init.signal?.aborted ? error : new Failure(0, { message: 'The server does not respond.' });
+    }
+    if (response.ok) return response;
+    const failure = await failureOf(response);
+    if (response.status !== 401 || !response.headers.has('WWW-Authenticate')) throw failure;
+    // Another call may have obtained a new token in the meantime.
+    if (token.get() === used) await signIn(used ? 'The server rejected this token.' : '');
+  }
+}
+
+// detailOf returns the error of the API inside an error of the Connect protocol.
+export const detailOf = (error) => error.details?.[0]?.debug ?? error;
+
+async function failureOf(response) {
+  try {
+    return new Failure(response.status, detailOf(await response.json()));
+  } catch {
+    return new Failure(response.status, { message: `The server responded with status ${response.status}.` });
+  }
+}
+
+// call sends one request: call('TransferService/GetTransfer', { id }).
+export async function call(method, request = {}, signal) {
+  const response = await send(`godwit.v1.${method}`, { method: 'POST', body: JSON.stringify(request), signal });
+  return response.json().catch((error) => { throw signal?.aborted ? error : connectionLost(); });
+}
+
+// chunks yields the body of a response as it arrives. Leaving the loop closes the connection.
+export async function* chunks(body, signal) {
+  const reader = body.getReader();
+  try {
+    for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value;
+  } catch (error) {
+    throw signal.aborted ? error : connectionLost();
+  } finally {
+    reader.cancel().catch(() => {}); // fails if the connection is already broken
+  }
+}
+
+// watch yields the messages of a GET route that sends one JSON object per line.
+export async function* watch(path, params, signal) {
+  const query = new URLSearchParams(params);
+  query.set('watch', '');
+  const response = await send(`v1/${path}?${query}`, { signal });
+  let rest = '';
+  for await (const text of chunks(response.body.pipeThrough(new TextDecoderStream()), signal)) {
+    const lines = (rest + text).split('\n');
+    rest = lines.pop();
+    for (const message of lines.map((line) => JSON.parse(line))) {
+      if (message.error) throw new Failure(503, message.error);
+      yield message;
+    }
+  }
+}

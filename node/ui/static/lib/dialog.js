@@ -1,0 +1,66 @@
+// Modal dialogs and form fields.
+
+import { Failure } from './api.js';
+import { h, render } from './dom.js';
+
+// ask opens a dialog and resolves to the values of its fields, or to null if the user dismisses it.
+// A required dialog cannot be dismissed. submit, if given, receives the values first; if it throws
+// a Failure, the dialog shows the message and stays open.
+export function ask({ title, text, problem, action, danger, required, fields = [], submit }) {
+  const dialog = document.createElement('dialog');
+  dialog.setAttribute('aria-labelledby', 'question');
+  document.body.append(dialog);
+  return new Promise((resolve) => {
+    let busy = false;
+    const close = (values) => {
+      dialog.onclose = null;
+      dialog.close();
+      dialog.remove();
+      resolve(values);
+    };
+    const onsubmit = async (event) => {
+      event.preventDefault();
+      if (busy) return;
+      const values = valuesOf(event.target, fields);
+      busy = true;
+      try {
+        await submit?.(values);
+        close(values);
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        draw(error.message);
+      } finally {
+        busy = false;
+      }
+    };
+    const draw = (message) => render(dialog, [h('form', { onsubmit },
+      h('h2', { id: 'question' }, title),
+      text && h('p', {}, text),
+      fields.map(field),
+      message && h('p', { key: 'problem', class: 'bad', role: 'alert' }, message),
+      h('p', { class: 'buttons' },
+        !required && h('button', { type: 'button', onclick: () => close(null) }, 'Go back'),
+        h('button', { class: danger ? 'danger' : 'primary' }, action)))]);
+    dialog.onclose = () => (required ? dialog.showModal() : close(null));
+    draw(problem);
+    dialog.showModal();
+  });
+}
+
+const valuesOf = (form, fields) => Object.fromEntries(fields.map(({ name, type }) => (
+  [name, type === 'checkbox' ? form.elements[name].checked : form.elements[name].value])));
+
+// field describes an input with its label. With rows it is a text area, with options a menu.
+export function field({ label, hint, problem, options, ...props }) {
+  const id = `field-${props.name}`;
+  const tag = props.rows ? 'textarea' : options ? 'select' : 'input';
+  const notes = [hint && `${id}-hint`, problem && `${id}-problem`].filter(Boolean).join(' ');
+  const input = h(tag, { ...props, id, 'aria-describedby': notes || null, 'aria-invalid': problem ? 'true' : null },
+    options?.map(([value, text]) => h('option', { value }, text)));
+  const caption = h('label', { for: id }, label);
+  const checkbox = props.type === 'checkbox';
+  return h('div', { class: checkbox ? 'field check' : 'field' },
+    checkbox ? [input, caption] : [caption, input],
+    hint && h('small', { id: `${id}-hint` }, hint),
+    problem && h('small', { id: `${id}-problem`, class: 'bad', role: 'alert' }, problem));
+}

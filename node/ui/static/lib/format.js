@@ -1,0 +1,65 @@
+// Sizes, times and names as text. Numbers of 64 bits arrive from the API as strings.
+
+export function bytes(n) {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  let unit = 0;
+  for (n = Number(n); n >= 1024 && unit < units.length - 1; unit++) n /= 1024;
+  return `${unit === 0 ? Math.round(n) : n.toFixed(1)} ${units[unit]}`;
+}
+
+export const speed = (bytesPerSecond) => `${bytes(bytesPerSecond)}/s`;
+
+export function duration(seconds) {
+  const s = Math.max(0, Math.round(seconds));
+  const [d, hours, m] = [Math.floor(s / 86400), Math.floor(s / 3600) % 24, Math.floor(s / 60) % 60];
+  const both = (large, small, unit) => (small > 0 ? `${large} ${small} ${unit}` : large);
+  if (d > 0) return both(`${d} d`, hours, 'h');
+  if (hours > 0) return both(`${hours} h`, m, 'min');
+  if (m >= 10) return `${m} min`;
+  return m > 0 ? both(`${m} min`, s % 60, 's') : `${s} s`;
+}
+
+export const secondsBetween = (start, end) => (new Date(end) - new Date(start)) / 1000;
+
+// age is the time since a moment, in its largest unit.
+export const age = (time) => duration(secondsBetween(time, Date.now())).split(' ', 2).join(' ');
+
+// relative is "3 h ago" or "in 2 h 5 min".
+export function relative(time) {
+  const ahead = secondsBetween(Date.now(), time);
+  return ahead >= 1 ? `in ${duration(ahead)}` : `${age(time)} ago`;
+}
+
+// Making a formatter costs more than drawing a row.
+const clockFormat = new Intl.DateTimeFormat([], { hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
+const dateFormat = new Intl.DateTimeFormat();
+
+// moment is a time of day, with the date unless that is today.
+export function moment(time) {
+  const at = new Date(time);
+  const clock = clockFormat.format(at);
+  return at.toDateString() === new Date().toDateString() ? clock : `${dateFormat.format(at)} ${clock}`;
+}
+
+// schedule says when a sync or a warm set runs.
+export const schedule = ({ every, cron }) => (every ? `every ${duration(parseFloat(every))}` : cron ? `cron ${cron}` : 'on request');
+
+export const count = (n, noun) => `${n.toLocaleString()} ${noun}${n === 1 ? '' : 's'}`;
+
+// tally is "3 new, 1 failed" for { new: 3, changed: 0, failed: 1 }.
+export const tally = (counts) => Object.entries(counts).filter(([, n]) => n > 0).map(([name, n]) => `${n.toLocaleString()} ${name}`).join(', ');
+
+// lower and capitalized make an enum value readable, including values of later versions.
+export const lower = (value) => String(value ?? '').toLowerCase().replaceAll('_', ' ');
+export const capitalized = (value) => lower(value).replace(/^./, (first) => first.toUpperCase());
+
+// decoded removes percent-encoding, unless it is malformed.
+export function decoded(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
+export const fileName = (url) => decoded(url.split(/[?#]/)[0].replace(/\/+$/, '').split('/').pop());

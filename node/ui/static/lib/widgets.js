@@ -1,0 +1,74 @@
+// Elements that several screens use.
+
+import { ask } from './dialog.js';
+import { h } from './dom.js';
+import { moment, relative } from './format.js';
+import { may } from './session.js';
+
+// address is that of a section, or of one item in it.
+export function address(section, id, params = {}) {
+  const query = new URLSearchParams([...new URLSearchParams(params)].filter(([, value]) => value));
+  return `#/${section}${id ? `/${encodeURIComponent(id)}` : ''}${query.size > 0 ? `?${query}` : ''}`;
+}
+
+export const link = (href, text) => h('a', { href }, h('bdi', {}, text));
+
+// badge shows a status. Its tone is running, completed, failed, attention, paused or idle.
+export const badge = (tone, text) => h('span', { class: `badge ${tone ?? 'idle'}` }, text);
+
+export const bar = (label, value, max, tone) => h('progress', { class: tone, max: Math.max(1, max), value, 'aria-label': label });
+
+// when shows a time relative to now, with the exact time as a tooltip.
+export const when = (time) => time && h('time', { title: moment(time) }, relative(time));
+
+export const empty = (...content) => h('p', { class: 'empty' }, content);
+
+// chip is a filter with the number of items that it selects.
+export const chip = (text, n, href, current) => h('a', { key: text, href, 'aria-current': current ? 'true' : null }, `${text} `, h('b', {}, n.toLocaleString()));
+
+// facts lists labels with their values, and leaves out empty values.
+export const facts = (entries) => h('dl', {}, entries.filter(([, value]) => value)
+  .map(([label, value]) => h('div', {}, h('dt', {}, label), h('dd', {}, value))));
+
+export const timeline = (events) => h('ol', { class: 'timeline' },
+  events.map(([time, text]) => h('li', {}, h('time', {}, moment(time)), h('span', {}, text))));
+
+// chart draws numbers, oldest first. Screen readers skip it, so put the same facts in text.
+export function chart(numbers, kind) {
+  const most = Math.max(1, ...numbers);
+  const points = numbers.map((n, i) => `${(i / Math.max(1, numbers.length - 1)) * 1000},${99 - (n / most) * 97}`).join(' ');
+  return h('svg', { class: `chart ${kind}`, viewBox: '0 0 1000 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, h('polyline', { points }));
+}
+
+// table has a row for each item. A column is [heading, classes, cell(item)]. The class "name" marks
+// the row header. Narrow windows have no headings; there, cells of the class "labeled" show theirs.
+export function table({ label, kind, columns, items, key }) {
+  const heading = ([content, classes]) => (typeof content === 'string'
+    ? h('th', { scope: 'col', class: classes }, content) : h('td', { class: classes }, content));
+  const cell = (item, [content, classes, describe]) => {
+    const names = classes.split(' ');
+    const isHeader = names.includes('name');
+    return h(isHeader ? 'th' : 'td', { scope: isHeader && 'row', class: classes, 'data-label': names.includes('labeled') && content }, describe(item));
+  };
+  return h('table', { class: kind },
+    h('caption', { class: 'unseen' }, label),
+    h('thead', {}, h('tr', {}, columns.map(heading))),
+    h('tbody', {}, items.map((item) => h('tr', { key: key?.(item) }, columns.map((column) => cell(item, column))))));
+}
+
+// pager links to the first and the next page of a list.
+export function pager(section, params, next) {
+  const to = (pageToken) => address(section, null, { ...Object.fromEntries(params), pageToken });
+  return h('p', { class: 'pages' }, params.get('pageToken') && h('a', { href: to('') }, 'First page'), next && h('a', { href: to(next) }, 'Next page'));
+}
+
+// actionButton calls a method of the API, and is absent if the caller's role forbids that.
+// confirm holds the options of a dialog that asks first. done is called after success.
+export function actionButton(page, { text, subject, method, request, confirm, done }) {
+  const label = `${text} ${subject}`;
+  const onclick = async () => {
+    if (confirm && !await ask({ title: `${label}?`, action: text, danger: true, ...confirm })) return;
+    if (await page.act(label, method, request)) done?.();
+  };
+  return may(method) && h('button', { key: text, class: confirm && 'danger', 'aria-label': label, onclick }, text);
+}

@@ -1,0 +1,35 @@
+// The status and progress of a sync, and its actions, as the list and the detail screen show them.
+
+import { h } from '../lib/dom.js';
+import { bytes, capitalized, count, tally } from '../lib/format.js';
+import { actionButton, badge, bar } from '../lib/widgets.js';
+
+const tones = { RUNNING: 'running', PAUSED: 'paused', NEEDS_APPROVAL: 'attention', COMPLETED: 'completed', INCOMPLETE: 'failed', FAILED: 'failed' };
+
+// These functions take a sync, which describes its last run, or one of its earlier runs.
+export const active = (run) => run.status === 'RUNNING' || run.status === 'PAUSED';
+export const statusBadge = (run) => badge(tones[run.status], run.status === 'IDLE' ? 'Not run yet' : capitalized(run.status));
+export const why = (run) => [run.dryRun && 'dry run', run.error?.message ?? run.reason].filter(Boolean).join('; ');
+export const result = (run) => tally(run.counts) || (run.status === 'COMPLETED' ? 'no files' : '');
+
+export const schedulePaused = (sync) => sync.paused && sync.status !== 'PAUSED';
+
+// progress is by bytes if the listing has sizes, otherwise by files.
+export function progress(sync) {
+  const p = sync.progress;
+  const [done, total] = Number(p.bytesTotal) > 0 ? [Number(p.bytesDone), Number(p.bytesTotal)] : [p.filesDone, p.filesTotal];
+  return [
+    bar(`Progress of ${sync.name}`, done, total),
+    h('small', {}, `${p.filesDone.toLocaleString()} of ${count(p.filesTotal, 'file')}, ${bytes(p.bytesDone)} of ${bytes(p.bytesTotal)}${p.listing ? '; still listing' : ''}`),
+  ];
+}
+
+export const syncButton = (page, sync, text, verb, options = {}) => actionButton(page, {
+  text, subject: sync.name, method: `SyncService/${verb}Sync`, ...options, request: { name: sync.name, ...options.request },
+});
+
+// mainButton offers the most likely action.
+export function mainButton(page, sync) {
+  if (sync.paused || sync.status === 'PAUSED') return syncButton(page, sync, 'Resume', 'Resume');
+  return active(sync) ? syncButton(page, sync, 'Pause', 'Pause') : syncButton(page, sync, 'Run', 'Run');
+}

@@ -1,0 +1,96 @@
+// One sync: the progress or the result of its last run, its earlier runs, and its settings.
+
+import { call } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { bytes, count, duration, lower, moment, schedule, secondsBetween, speed, tally } from '../lib/format.js';
+import { observe, rate } from '../lib/rate.js';
+import { badge, facts, table, when } from '../lib/widgets.js';
+import { active, mainButton, progress, result, schedulePaused, statusBadge, syncButton, why } from './describe.js';
+import { approval, failures, loadReport, outcomes } from './report.js';
+
+// In ms. After a run with failures, each poll makes the node read a part of the report.
+const activePollInterval = 500;
+const idlePollInterval = 5000;
+
+const deleteModes = { OWN: 'files that this sync has written or adopted', ALL: 'all files that the source does not have' };
+
+export const title = (page) => page.id;
+
+export async function run(page) {
+  const sync = await call('SyncService/GetSync', { name: page.id }, page.signal);
+  page.sync = Object.assign(sync, { id: `sync/${sync.name}/${sync.run}` }); // the key of its speed samples
+  observe(sync);
+  page.ready();
+  await loadReport(page);
+  page.draw();
+  await page.sleep(sync.status === 'RUNNING' ? activePollInterval : idlePollInterval);
+}
+
+export function view(page) {
+  const { sync } = page;
+  return [
+    h('p', {}, h('a', { href: '#/syncs' }, 'All syncs')),
+    h('h1', {}, sync.name),
+    h('p', {}, h('bdi', {}, sync.template.source.url), ' → ', h('bdi', {}, sync.template.destination.url)),
+    h('p', { class: 'summary' }, statusBadge(sync), ' ', why(sync)),
+    h('p', { class: 'buttons' }, buttons(page, sync)),
+    active(sync) && h('div', { key: 'progress', class: 'run' }, progress(sync)),
+    figures(sync), approval(page), failures(page), outcomes(page),
+    sync.runs.length > 0 && h('section', { key: 'runs' },
+      h('h2', {}, 'Last runs'), table({ label: 'Last runs', kind: 'runs', columns: runColumns(sync), items: sync.runs, key: (r) => r.run })),
+    h('h2', {}, 'Settings'), settings(sync),
+  ];
+}
+
+function buttons(page, sync) {
+  const idle = !active(sync) && !sync.paused;
+  return [
+    mainButton(page, sync),
+    idle && syncButton(page, sync, 'Dry run', 'Run', { request: { dryRun: true } }),
+    idle && sync.nextRunTime && syncButton(page, sync, 'Pause', 'Pause'),
+    active(sync) && syncButton(page, sync, 'Cancel', 'Cancel', {
+      confirm: { title: `Cancel run ${sync.run} of ${sync.name}?`, action: 'Cancel the run', text: 'Copied files are kept, and the next run does not copy them again.' },
+    }),
+    syncButton(page, sync, 'Delete sync', 'Delete', {
+      confirm: { text: 'This deletes the sync with its index and its report. The files at the destination are kept.' },
+      done: () => location.assign('#/syncs'),
+    }),
+  ];
+}
+
+function figures(sync) {
+  const current = rate(sync);
+  const { bytesTotal, bytesDone, listing } = sync.progress ?? {};
+  return facts([
+    ['So far', active(sync) && tally(sync.counts)],
+    ['Speed', current !== undefined && speed(current)],
+    ['Time left', current >= 1 && !listing && duration((bytesTotal - bytesDone) / current)],
+    ['Not listed', sync.unlistedFolders > 0 && count(sync.unlistedFolders, 'folder')],
+    ['Index', sync.indexLost && 'partly lost; the run compared those files as a first run does'],
+    ['Last success', when(sync.successTime)],
+    ['Next run', schedulePaused(sync) ? 'paused' : when(sync.nextRunTime)],
+  ]);
+}
+
+const runColumns = (sync) => [
+  ['Run', 'name number', (r) => `#${r.run}`],
+  ['Status', 'status', (r) => [r.status === 'NEEDS_APPROVAL' && r.run < sync.run ? badge('idle', 'Not approved') : statusBadge(r), h('small', {}, why(r))]],
+  ['Started', 'number labeled', (r) => moment(r.runTime)],
+  ['Duration', 'number labeled', (r) => duration(secondsBetween(r.runTime, r.finishTime ?? Date.now()))],
+  ['Files', '', result],
+  ['Copied', 'number labeled', (r) => !r.dryRun && bytes(r.bytesCopied)],
+];
+
+function settings(sync) {
+  const { filter, template } = sync;
+  const size = (limit) => Number(limit) > 0 && bytes(limit);
+  const span = (limit) => limit && duration(parseFloat(limit));
+  return facts([
+    ['Schedule', schedule(sync)], ['Compare', lower(sync.compare)],
+    ['Delete', deleteModes[sync.delete] ?? 'nothing'], ['Deletion limit', sync.maxDelete], ['Backup folder', sync.backupDir],
+    ['Include', filter.include.join(', ')], ['Exclude', filter.exclude.join(', ')],
+    ['Minimum size', size(filter.minSize)], ['Maximum size', size(filter.maxSize)], ['Minimum age', span(filter.minAge)], ['Maximum age', span(filter.maxAge)],
+    ['Rate limit', template.limitRateSchedule || (Number(template.limitRate) > 0 && speed(template.limitRate))],
+    ['Webhook', sync.webhook?.url], ['Command', sync.exec], ['Node', sync.node],
+  ]);
+}

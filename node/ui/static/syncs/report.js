@@ -1,0 +1,104 @@
+// The files of a sync's last run: deletions that wait for approval, failures by cause, and the
+// files with one outcome. The parameters outcome and code of the address select the files.
+
+import { Failure } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { bytes, capitalized, count, lower } from '../lib/format.js';
+import { stream } from '../lib/stream.js';
+import { address, chip, table } from '../lib/widgets.js';
+import { active, syncButton } from './describe.js';
+
+const maxFiles = 500; // in one list
+
+// loadReport reads the lists that the page shows, once for each end of a run.
+export async function loadReport(page) {
+  const { sync, params, signal } = page;
+  if (active(sync) || sync.run === 0 || currentReport(page)) return;
+  const outcome = params.get('outcome');
+  const [deletions, selected] = await Promise.all([
+    sync.status === 'NEEDS_APPROVAL' && readFiles(sync, 'DELETED', null, signal),
+    outcome && readFiles(sync, outcome, params.get('code'), signal),
+  ]);
+  page.report = { version: versionOf(sync), deletions, selected };
+}
+
+const versionOf = (sync) => [sync.run, sync.status, sync.finishTime].join();
+const currentReport = ({ sync, report }) => (report?.version === versionOf(sync) ? report : undefined);
+
+// readFiles returns the first files with an outcome and, if given, an error code.
+async function readFiles(sync, outcome, code, signal) {
+  const files = [];
+  try {
+    for await (const { entries } of stream('SyncService/ListSyncEntries', { name: sync.name, outcomes: [outcome] }, signal)) {
+      files.push(...entries.filter((entry) => !code || entry.error?.code === code));
+      if (files.length > maxFiles) break;
+    }
+  } catch (error) {
+    if (!(error instanceof Failure) || error.transient) throw error;
+    return { outcome, files: [], error };
+  }
+  return { outcome, files: files.slice(0, maxFiles), more: files.length > maxFiles };
+}
+
+function fileList(sync, label, list) {
+  if (!list) return h('p', {}, 'Loading the files …');
+  const { outcome, files, more, error } = list;
+  if (error) return h('p', { class: 'bad' }, error.message);
+  if (files.length === 0) return h('p', {}, 'The report has no such files, or has expired.');
+  const columns = [
+    ['Path', 'name', (file) => [h('bdi', {}, file.path), file.error && h('small', {}, file.error.message)]],
+    ['Size', 'size number', (file) => Number(file.size) > 0 && bytes(file.size)], // 0 also means unknown
+  ];
+  return [
+    h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table({ label, kind: 'files', columns, items: files })),
+    more && h('p', {}, `These are the first ${maxFiles} files. To list all: `, h('code', {}, `godwit sync report ${sync.name} --only ${lower(outcome)}`)),
+  ];
+}
+
+// approval names the run in its request, so that it cannot approve deletions that the user has not seen.
+export function approval(page) {
+  const { sync } = page;
+  if (sync.status !== 'NEEDS_APPROVAL') return null;
+  const deletions = currentReport(page)?.deletions;
+  const files = count(sync.pendingDeletions, 'file');
+  const confirm = {
+    title: `Delete ${files}?`, action: `Delete ${files}`,
+    text: sync.backupDir ? `The files will be moved to ${sync.backupDir}.` : `The files will be permanently deleted from ${sync.template.destination.url}.`,
+  };
+  return h('section', { key: 'approval', class: 'approval' },
+    h('h2', {}, `${files} would be deleted`),
+    fileList(sync, 'Files that would be deleted', deletions),
+    h('p', { class: 'buttons' }, deletions && syncButton(page, sync, 'Approve deletions', 'Approve', { request: { run: sync.run }, confirm })),
+    h('small', {}, 'Nothing is deleted without approval. A new run replaces this list.'));
+}
+
+export function failures({ sync }) {
+  if (sync.failures.length === 0) return null;
+  const columns = [
+    ['Cause', 'name', ({ error }) => [link(sync, error.code), h('small', {}, error.message)]],
+    ['Files', 'size number labeled', (failure) => failure.count.toLocaleString()],
+    ['Example', 'labeled', (failure) => h('bdi', {}, failure.path)],
+  ];
+  return h('section', { key: 'failures' },
+    h('h2', {}, 'Failed files by cause'),
+    table({ label: 'Failed files by cause', kind: 'failures', columns, items: sync.failures, key: ({ error }) => error.code }));
+}
+
+const link = (sync, code) => h('a', { href: address('syncs', sync.name, { outcome: 'FAILED', code }) }, code);
+
+// outcomes shows the counts of the last run. Each count opens and closes the list of its files.
+export function outcomes(page) {
+  const { sync, params } = page;
+  const counts = Object.entries(sync.counts).filter(([, n]) => n > 0);
+  const selected = params.get('outcome');
+  if (active(sync) || (counts.length === 0 && !selected)) return null;
+  const outcomeChip = ([name, n]) => {
+    const current = name === lower(selected) && !params.has('code');
+    return chip(capitalized(name), n, address('syncs', sync.name, { outcome: current ? '' : name.toUpperCase() }), current);
+  };
+  return h('section', { key: 'outcomes', class: 'outcomes' },
+    h('h2', {}, sync.dryRun ? `What a run would do (dry run ${sync.run})` : `Files of run ${sync.run}`),
+    h('nav', { class: 'filters', 'aria-label': 'Files by outcome' }, counts.map(outcomeChip)),
+    params.has('code') && h('p', {}, `Failed with ${params.get('code')}:`),
+    selected && fileList(sync, `${capitalized(selected)} files`, currentReport(page)?.selected));
+}

@@ -1,0 +1,99 @@
+// The form for new downloads.
+
+import { Failure, call } from '../lib/api.js';
+import { field } from '../lib/dialog.js';
+import { h } from '../lib/dom.js';
+import { count, fileName } from '../lib/format.js';
+import { may } from '../lib/session.js';
+import { address } from '../lib/widgets.js';
+import { headersField, lines, parseHeaders, parseRate, priorityField, rateField } from './options.js';
+
+const create = 'TransferService/CreateTransfer';
+const lastDestinationKey = 'godwit-destination';
+
+export const title = () => 'Add downloads';
+
+export async function run(page) {
+  if (!may(create)) throw new Failure(403, { message: 'Your role cannot add downloads.' });
+  page.ready();
+  await page.sleep();
+}
+
+export function view(page) {
+  const error = page.problem ?? {};
+  let shownAtField = false;
+  const problem = (...prefixes) => {
+    if (!prefixes.some((prefix) => error.field?.startsWith(prefix))) return null;
+    shownAtField = true;
+    return error.message;
+  };
+  const onsubmit = (event) => {
+    event.preventDefault();
+    submit(page, event.target.elements);
+  };
+  return [
+    h('h1', {}, 'Add downloads'),
+    h('form', { class: 'add', onsubmit },
+      field({ name: 'urls', label: 'URLs, one per line', rows: 4, required: true, spellcheck: 'false', problem: problem('transfer.source') }),
+      field({
+        name: 'destination', label: 'Destination', required: true, value: localStorage.getItem(lastDestinationKey) ?? '', spellcheck: 'false', placeholder: 'file:///srv/files/',
+        hint: 'A folder, such as file:///folder/ or s3://bucket/folder/, or the full name of a single file', problem: problem('transfer.destination'),
+      }),
+      h('details', {}, h('summary', {}, 'Options'),
+        field({ name: 'sha256', label: 'Expected SHA-256', hint: 'Only for a single URL', pattern: '[0-9a-fA-F]{64}', problem: problem('transfer.checksums') }),
+        field({ name: 'group', label: 'Transfer group', hint: 'The order and the limit of the group apply', problem: problem('transfer.group') }),
+        field({ name: 'completionGroup', label: 'Completion group', hint: 'The group must be open', problem: problem('transfer.completion_group', 'transfer.completionGroup') }),
+        field(priorityField),
+        field({ name: 'startTime', label: 'Start at', type: 'datetime-local', problem: problem('transfer.start') }),
+        field({ ...rateField, problem: problem('transfer.limit') }),
+        field({ ...headersField, hint: 'Headers are stored encrypted and never shown', problem: problem('transfer.headers') }),
+        field({ name: 'overwrite', label: 'Overwrite existing files', type: 'checkbox' })),
+      !shownAtField && error.message && h('p', { class: 'bad', role: 'alert' }, error.message),
+      h('p', { class: 'buttons' }, h('button', { class: 'primary', disabled: page.busy === true }, 'Download'))),
+  ];
+}
+
+function destinationOf(url, place, single) {
+  if (single && !place.endsWith('/')) return place;
+  const name = fileName(url) || 'index.html';
+  return place.replace(/\/?$/, '/') + (/^s3:/i.test(place) ? name : encodeURIComponent(name));
+}
+
+function transferOf(url, form, single) {
+  if (form.sha256.value && !single) throw new Failure(400, { field: 'transfer.checksums', message: 'A checksum applies to a single URL.' });
+  const t = {
+    source: { url }, destination: { url: destinationOf(url, form.destination.value.trim(), single) },
+    group: form.group.value.trim(), completionGroup: form.completionGroup.value.trim(), priority: form.priority.value,
+    limitRate: parseRate(form.limitRate.value), ifExists: form.overwrite.checked ? 'OVERWRITE' : 'FAIL', headers: parseHeaders(form.headers.value),
+  };
+  if (form.startTime.value) t.startTime = new Date(form.startTime.value).toISOString();
+  if (form.sha256.value) t.checksums = { sha256: form.sha256.value.toLowerCase() };
+  return t;
+}
+
+async function submit(page, form) {
+  const urls = lines(form.urls.value);
+  const rejected = [];
+  let created;
+  Object.assign(page, { busy: true, problem: undefined });
+  page.draw();
+  for (const url of urls) {
+    try {
+      created = await call(create, { transfer: transferOf(url, form, urls.length === 1) });
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      rejected.push(url);
+      page.problem ??= error;
+    }
+  }
+  page.busy = false;
+  if (rejected.length === 0) {
+    localStorage.setItem(lastDestinationKey, form.destination.value.trim());
+    location.hash = address('transfers', urls.length === 1 && created.id);
+    return;
+  }
+  // The accepted URLs leave the form, so that they are not added twice.
+  form.urls.value = rejected.join('\n');
+  if (rejected.length < urls.length) page.problem.message = `Added ${count(urls.length - rejected.length, 'download')}. ${page.problem.message}`;
+  page.draw();
+}

@@ -1,0 +1,44 @@
+// The name, status and progress of a transfer, as the screens show them.
+
+import { bytes, capitalized, duration, fileName, lower, secondsBetween } from '../lib/format.js';
+import { badge } from '../lib/widgets.js';
+
+export const ended = (t) => ['COMPLETED', 'FAILED', 'CANCELED'].includes(t.status);
+export const needsAttention = (t) => t.status === 'PAUSED' && t.pauseReasons.includes('RECOVERABLE_ERROR');
+
+export const statusText = (status) => (status === 'IDLE' ? 'Not started' : capitalized(status));
+export const statusBadge = (t) => (needsAttention(t) ? badge('attention', 'Needs attention') : badge(lower(t.status), statusText(t.status)));
+
+// why says in a few words why a transfer does not run.
+export function why(t) {
+  if (t.waitReason) return t.waitReason; // includes the time at which the transfer resumes
+  const reasons = t.status === 'PAUSED' ? t.pauseReasons.filter((r) => r !== 'APPLICATION' && r !== 'RECOVERABLE_ERROR').map(lower) : [];
+  if (t.error && t.status !== 'COMPLETED') reasons.push(t.error.message);
+  if (t.cancelReason) reasons.push(t.cancelReason);
+  if (t.skipped) reasons.push('skipped: the destination exists');
+  const wait = t.retryTime && !ended(t) ? secondsBetween(Date.now(), t.retryTime) : 0;
+  if (wait >= 1) reasons.push(`${t.status === 'PAUSED' ? 'resumes' : 'retries'} in ${duration(wait)}`);
+  return reasons.join('; ');
+}
+
+// name is the file name of a download's destination or of an upload's source.
+export function name(t) {
+  const end = t.direction === 'UPLOAD' && !t.upload?.spooled ? t.source : t.destination;
+  return fileName(end?.url ?? '') || t.id;
+}
+
+// done and total are in bytes. total is undefined while the size is unknown.
+export const done = (t) => t.reached ?? Number(t.progress?.bytesDone ?? 0);
+export const total = (t) => (t.progress?.bytesTotal == null ? undefined : Number(t.progress.bytesTotal));
+export const percent = (t) => (total(t) === 0 ? 100 : Math.min(100, Math.floor((done(t) / total(t)) * 100)));
+
+export function amount(t) {
+  if (total(t) === undefined) return done(t) > 0 ? bytes(done(t)) : '';
+  return t.status === 'COMPLETED' ? bytes(total(t)) : `${percent(t)} % of ${bytes(total(t))}`;
+}
+
+// timeLeft is empty if there is no useful estimate.
+export function timeLeft(t, bytesPerSecond) {
+  const seconds = (total(t) - done(t)) / bytesPerSecond;
+  return bytesPerSecond >= 1 && seconds <= 1e6 ? duration(seconds) : '';
+}

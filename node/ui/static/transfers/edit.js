@@ -1,0 +1,59 @@
+// The dialog that changes the URL, headers, rate limit or priority of a transfer.
+
+import { call } from '../lib/api.js';
+import { ask } from '../lib/dialog.js';
+import { h } from '../lib/dom.js';
+import { may } from '../lib/session.js';
+import { name, needsAttention } from './describe.js';
+import { formatRate, headersField, parseHeaders, parseRate, priorityField, rateField } from './options.js';
+
+const update = 'TransferService/UpdateTransfer';
+
+// How a stopped transfer continues after the change.
+const continuations = {
+  PAUSED: { label: 'Resume after saving', method: 'TransferService/ResumeTransfer' },
+  FAILED: { label: 'Retry after saving', method: 'TransferService/RetryTransfer' },
+};
+
+export function editButton(page, t) {
+  if (!may(update) || t.status === 'COMPLETED' || t.status === 'CANCELED') return null;
+  const label = `Edit ${name(t)}`;
+  return h('button', { key: 'Edit', 'aria-label': label, onclick: () => page.attempt(label, () => edit(page, t, label)) }, 'Edit');
+}
+
+async function edit(page, t, label) {
+  const stopped = t.status !== 'RUNNING' && t.status !== 'QUEUED';
+  const continuation = continuations[t.status];
+  const values = await ask({
+    title: label, action: 'Save', text: !stopped && 'To change the URL or the headers, pause the transfer first.',
+    fields: [
+      ...(stopped ? requestFields(t) : []),
+      { ...rateField, value: formatRate(t.limitRate), ...(t.limitRateSchedule && { placeholder: t.limitRateSchedule, hint: 'A rate replaces the schedule; 0 means no limit.' }) },
+      { ...priorityField, value: t.priority },
+      ...(continuation ? [{ name: 'proceed', label: continuation.label, type: 'checkbox', checked: t.status === 'FAILED' || needsAttention(t) }] : []),
+    ],
+    submit: (entered) => call(update, changes(t, entered)),
+  });
+  if (!values) return;
+  if (values.proceed) await call(continuation.method, { id: t.id });
+  page.say(`${label}: done.`);
+}
+
+// The fields start empty, because the API never returns headers or the query of a URL.
+const requestFields = (t) => [
+  {
+    name: 'url', label: 'New URL', spellcheck: 'false', autocomplete: 'off', placeholder: (t.direction === 'UPLOAD' ? t.destination : t.source)?.url,
+    hint: 'Leave empty to keep the URL. Credentials are not sent to another host.',
+  },
+  { ...headersField, hint: 'Each replaces the header of the same name. A name without a value removes the header.' },
+];
+
+// changes returns a request with only the values that the user has changed.
+function changes(t, { url = '', headers = '', limitRate, priority }) {
+  const parsed = parseHeaders(headers);
+  const request = { id: t.id, headers: parsed.filter((header) => header.value), removeHeaders: parsed.filter((header) => !header.value).map((header) => header.name) };
+  if (url.trim()) request.url = url.trim();
+  if (limitRate !== formatRate(t.limitRate)) request.limitRate = parseRate(limitRate);
+  if (priority !== t.priority) request.priority = priority;
+  return request;
+}

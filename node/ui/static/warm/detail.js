@@ -1,0 +1,69 @@
+// One warm set, with the outcome of each URL. The parameter outcome of the address filters the URLs.
+
+import { call } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { bytes, capitalized, count, fileName, lower, schedule } from '../lib/format.js';
+import { actionButton, address, badge, chip, facts, link, table, when } from '../lib/widgets.js';
+import { runButton, statusBadge } from './describe.js';
+
+// In ms. A response has up to 5,000 items.
+const activePollInterval = 1000;
+const idlePollInterval = 10_000;
+const maxRows = 500;
+const tones = { pending: 'running', new: 'completed', unchanged: 'completed', failed: 'failed' };
+
+export const title = (page) => page.id;
+
+export async function run(page) {
+  page.set = await call('WarmService/GetWarmSet', { name: page.id }, page.signal);
+  page.ready();
+  await page.sleep(page.set.running || !page.set.runTime ? activePollInterval : idlePollInterval);
+}
+
+export function view(page) {
+  const { set } = page;
+  const { name } = set;
+  return [
+    h('p', {}, h('a', { href: '#/warm' }, 'All warm sets')),
+    h('h1', {}, name),
+    h('p', { class: 'summary' }, statusBadge(set), ' ', set.error?.message),
+    h('ul', { class: 'reasons' }, set.listWarnings.map((warning) => h('li', {}, warning))),
+    h('p', { class: 'buttons' }, runButton(page, set), actionButton(page, {
+      text: 'Delete', subject: name, method: 'WarmService/DeleteWarmSet', request: { name }, done: () => location.assign('#/warm'),
+      confirm: { text: 'This deletes the warm set and cancels its running downloads. Downloaded files are kept.' },
+    })),
+    facts([
+      ['List', set.download.source?.url || 'sent when the set was created'], ['Destination', set.download.destination.url],
+      ['Schedule', schedule(set)], ['Last run', when(set.runTime)], ['Last success', when(set.successTime)], ['Next run', when(set.nextRunTime)],
+      ['Versions kept', set.keep > 1 && set.keep], ['Size limit', Number(set.maxBytes) > 0 && bytes(set.maxBytes)],
+      ['Left out', set.leftOut > 0 && `${count(set.leftOut, 'URL')} beyond the limit of ${set.maxItems.toLocaleString()}`],
+    ]),
+    set.items.length > 0 && items(set, page.params.get('outcome')),
+  ];
+}
+
+// outcomeOf returns the key of an item in the counts of its set.
+const outcomeOf = (item) => (item.outcome === 'OUTCOME_UNSPECIFIED' ? 'pending' : lower(item.outcome));
+
+function items(set, selected) {
+  const matches = set.items.filter((item) => !selected || outcomeOf(item) === selected);
+  const outcomeChip = ([outcome, n]) => n > 0 && chip(capitalized(outcome), n, address('warm', set.name, { outcome }), outcome === selected);
+  return [
+    h('h2', {}, 'Files'),
+    h('nav', { class: 'filters', 'aria-label': 'Files by outcome' },
+      chip('All', set.items.length, address('warm', set.name), !selected), Object.entries(set.counts).map(outcomeChip)),
+    table({ label: 'Files', kind: 'items', columns, items: matches.slice(0, maxRows) }),
+    matches.length > maxRows && h('p', {}, `These are the first ${maxRows} files. To list all: `, h('code', {}, `godwit warm show ${set.name}`)),
+  ];
+}
+
+const columns = [
+  ['Name', 'name', (item) => {
+    const name = fileName(item.destination || item.url);
+    return [item.transfer ? link(address('transfers', item.transfer), name) : h('bdi', {}, name), h('small', {}, item.url)];
+  }],
+  ['Outcome', 'status', (item) => [
+    badge(tones[outcomeOf(item)], capitalized(outcomeOf(item))), h('small', {}, [item.error, ...item.warnings].filter(Boolean).map((e) => e.message).join('; '))]],
+  ['Size', 'size number', (item) => item.destination && bytes(item.size)],
+  ['Downloaded', 'time labeled', (item) => when(item.time)],
+];

@@ -1,0 +1,77 @@
+package uitest
+
+import (
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"testing"
+)
+
+// The page keeps its content while the server is down, and reconnects automatically.
+func TestServerGoneAndBack(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	s.idle(t, "one", "one")
+	p := visit(t, s, "")
+	p.shows("tbody", "one")
+	s.kill()
+	p.shows("#trouble", "Retrying in")
+	p.shows("tbody", "one")
+	s.start(t)
+	s.idle(t, "two", "two")
+	p.shows("tbody", "two")
+	p.until(`document.querySelector('#trouble').innerText === ''`)
+
+	// A screen that has not been loaded yet is missing until the page is reloaded.
+	s.kill()
+	p.press("Syncs")
+	p.shows("main", "The server is down")
+	s.start(t)
+	p.pressAndLoad("Reload")
+	p.shows("main", "There are no syncs yet")
+}
+
+// A hidden page costs its node nothing.
+func TestHiddenPageEndsItsStream(t *testing.T) {
+	t.Parallel()
+	s, name := sharedServer(t), unique("hidden")
+	p := visit(t, s, "#/transfers?search="+name)
+	p.shows("main", "Nothing matches")
+	p.do(evaluate(`
+		window.fetch = new Proxy(fetch, { apply: (real, self, [url, init]) => { window.stream = init.signal; return real(url, init); } });
+		window.setTimeout = new Proxy(setTimeout, { apply: (real, self, [f, ms]) => real(f, ms === 10000 ? 0 : ms) });
+		window.hide = (yes) => {
+			Object.defineProperty(document, 'hidden', { value: yes, configurable: true });
+			document.dispatchEvent(new Event('visibilitychange'));
+		};
+		location.hash += '&orderBy=id'`))
+	p.until(`window.stream?.aborted === false`)
+	p.do(evaluate(`hide(true)`))
+	p.until(`stream.aborted`)
+	s.idle(t, name, name)
+	p.do(evaluate(`hide(false)`))
+	p.shows("tbody", name)
+}
+
+// behindProxy returns the node as a proxy serves it, below a prefix.
+func behindProxy(t *testing.T, s *server) *server {
+	t.Helper()
+	target, err := url.Parse(s.url)
+	check(t, err)
+	forward := &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(target)
+			r.Out.Host = r.In.Host
+		},
+		ErrorLog: log.New(io.Discard, "", 0), // the browser aborts its streams
+	}
+	proxy := httptest.NewServer(http.StripPrefix("/files", forward))
+	t.Cleanup(func() {
+		proxy.CloseClientConnections()
+		proxy.Close()
+	})
+	return &server{url: proxy.URL + "/files"}
+}

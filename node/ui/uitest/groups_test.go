@@ -1,0 +1,66 @@
+package uitest
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
+)
+
+// A failed delivery is shown with its reason, and can be repeated.
+func TestRedeliver(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1})
+	calls := make(chan struct{}, 10)
+	origin.Handle("/hook", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if len(calls) == 0 {
+			w.WriteHeader(http.StatusGone) // not retried automatically
+		}
+		calls <- struct{}{}
+	}))
+	s, id := sharedServer(t), unique("nightly")
+	_, err := s.CreateCompletionGroup(t.Context(), &pb.CompletionGroup{Id: id, Webhook: &pb.Webhook{Url: origin.URL("/hook")}})
+	check(t, err)
+	s.download(t, id, origin.URL("/one"), id)
+	_, err = s.AddTransfers(t.Context(), id, id)
+	check(t, err)
+	p := visit(t, s, "#/sets")
+	group := fmt.Sprintf(`.set:has(a[href$="=%s"])`, id)
+	p.press("Enable " + id)
+	p.shows(group, "1 of 1 transfer finished")
+	p.shows(group, "Delivery: dead letter after 1 attempt")
+	p.press("Deliveries of " + id)
+	p.shows(".timeline", "410")
+	p.press("Redeliver " + id)
+	p.shows(group, "Delivery: succeeded")
+	if len(calls) != 2 {
+		t.Errorf("%d deliveries", len(calls))
+	}
+}
+
+func TestOrderOfAGroup(t *testing.T) {
+	t.Parallel()
+	s, name := sharedServer(t), unique("images")
+	_, err := s.CreateGroup(t.Context(), &pb.Group{Name: name, Behavior: pb.Group_SERIALIZED})
+	check(t, err)
+	_, err = s.PauseGroup(t.Context(), name)
+	check(t, err)
+	for _, file := range []string{"a", "b", "c"} {
+		member := s.transfer(name+file, nowhere+file, name+"/"+file)
+		member.Group = name
+		_, err := s.Create(t.Context(), member, true)
+		check(t, err)
+	}
+	p := visit(t, s, "#/sets")
+	const order = `[...document.querySelectorAll('.order a')].map((e) => e.innerText).join('') === %q`
+	p.press("Order of " + name)
+	p.until(order, "abc")
+	p.press("Up c")
+	p.until(order, "acb")
+	p.press("Down a")
+	p.until(order, "cab")
+	p.press("Resume " + name)
+	p.shows(".set:has(.order)", "Active")
+}

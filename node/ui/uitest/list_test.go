@@ -1,0 +1,154 @@
+package uitest
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/performance"
+	"github.com/chromedp/chromedp"
+
+	pb "godwit/protos/godwit/v1"
+)
+
+// firstPaint bounds the processor time that the page takes until it shows data.
+const firstPaint = 300 * time.Millisecond
+
+// idleMany creates downloads named PREFIX-0, PREFIX-1 and so on, without starting them.
+func (s *server) idleMany(t *testing.T, prefix string, count int) {
+	t.Helper()
+	all := make([]*pb.Transfer, count)
+	for n := range all {
+		id := fmt.Sprintf("%s-%d", prefix, n)
+		all[n] = s.transfer(id, nowhere+id, id)
+	}
+	for batch := range slices.Chunk(all, 1000) {
+		_, err := s.CreateMany(t.Context(), &pb.CreateTransfersRequest{Transfers: batch, Start: new(false)})
+		check(t, err)
+	}
+}
+
+// The page draws the same number of rows however many transfers there are, and takes little time for it.
+func TestManyTransfers(t *testing.T) {
+	if os.Getenv("GODWIT_TEST_LONG") != "1" {
+		t.Skip("creates 100,000 transfers and measures processor time; set GODWIT_TEST_LONG=1")
+	}
+	const many = 100_000
+	s := newServer(t, "n1")
+	s.idleMany(t, "t", many)
+	p := visit(t, s, "", command(performance.Enable, performance.EnableParams{TimeDomain: performance.EnableTimeDomainThreadTicks}))
+	defer p.do(command(performance.Disable, cdp.Empty{}))
+	p.until(`document.querySelectorAll('tbody tr').length === 100`)
+	for _, m := range call(p, performance.GetMetrics, cdp.Empty{}).Metrics {
+		if m.Name != "TaskDuration" {
+			continue
+		}
+		if t.Logf("the page took %.3f s of processor time until it showed data", m.Value); m.Value > firstPaint.Seconds() {
+			t.Errorf("that is more than %v", firstPaint)
+		}
+	}
+	p.until(`document.querySelector('.filters b').innerText.replace(/\D/g, '') === '%d'`, many)
+}
+
+// The list has pages of 100. An action on all matches includes other pages, so the page first says
+// how many there are.
+func TestPagesAndAllMatches(t *testing.T) {
+	t.Parallel()
+	s, prefix, other := sharedServer(t), unique("part"), unique("other")
+	s.idleMany(t, prefix, 120)
+	s.idle(t, other, other)
+	p := visit(t, s, "#/transfers?search="+prefix)
+	p.press("Next page")
+	p.until(`document.querySelectorAll('tbody tr').length === 20`)
+	p.press("First page")
+	p.until(`document.querySelectorAll('tbody tr').length === 100`)
+	p.press("Select all on this page")
+	p.shows(".bulk", "100 selected")
+	p.press("Select all matches")
+	p.press("Cancel")
+	p.shows("dialog", "Cancel 120 transfers?")
+	p.press("Cancel permanently")
+	p.shows(".outcome", "120 of 120 done")
+	if got := s.get(t, other).GetStatus(); got != pb.Transfer_IDLE {
+		t.Errorf("a transfer that does not match is %v", got)
+	}
+}
+
+func TestCancelSeveral(t *testing.T) {
+	t.Parallel()
+	s, prefix := sharedServer(t), unique("several")
+	s.idleMany(t, prefix, 3)
+	p := visit(t, s, "#/transfers?search="+prefix)
+	p.press("Select " + prefix + "-0")
+	p.press("Select " + prefix + "-2")
+	p.press("Cancel")
+	p.shows("dialog", "2 transfers")
+	p.fill("reason", "not needed")
+	p.press("Cancel permanently")
+	p.shows(".outcome", "2 of 2 done")
+	p.rowShows(prefix+"-0", "not needed")
+	p.rowShows(prefix+"-2", "not needed")
+	p.rowShows(prefix+"-1", "Not started")
+}
+
+// Counts and groups are filters, a search narrows them, and new transfers appear automatically.
+func TestFindTransfers(t *testing.T) {
+	t.Parallel()
+	s := newServer(t, "n1")
+	s.idle(t, "one", "one.iso")
+	s.idle(t, "two", "two.iso")
+	p := visit(t, s, "")
+	p.shows(".filters", "All 2")
+	p.until(`/^\d+ (s|min)$/.test(document.querySelector('tbody .age').innerText)`)
+	third := s.transfer("three", nowhere+"three", "three.iso")
+	third.Group = "images"
+	_, err := s.Create(t.Context(), third, false)
+	check(t, err)
+	p.until(`document.querySelector('tbody tr').innerText.includes('three.iso')`)
+	const only = `document.querySelectorAll('tbody tr').length === 1 && document.querySelector('tbody').innerText.includes(%q)`
+	p.press("images")
+	p.until(only, "three.iso")
+	p.press("Show all")
+	p.until(`document.querySelectorAll('tbody tr').length === 3`)
+	p.do(chromedp.SendKeys(chromedp.CSS("[type=search]"), "TWO"))
+	p.until(only+` && location.hash.includes('TWO')`, "two.iso")
+	if got := value[string](p, `document.activeElement.type`); got != "search" {
+		t.Errorf("the focus has moved from the search field to %q", got)
+	}
+	p.until(`document.querySelector('.filters a').href.includes('search=TWO')`)
+	p.press("Not started 3")
+	p.until(`location.hash.includes('search=TWO') && location.hash.includes('status=IDLE')`)
+}
+
+// File names are shown as text, whatever they contain.
+func TestHostileNames(t *testing.T) {
+	t.Parallel()
+	const markup = `<img src=x onerror=alert(1)>`
+	s, prefix := sharedServer(t), unique("hostile")
+	names := map[string]string{prefix + "-markup": markup, prefix + "-turned": url.PathEscape("\u202egnp.exe"), prefix + "-long": strings.Repeat("W", 250)}
+	for id, name := range names {
+		s.idle(t, id, prefix+"/"+name)
+	}
+	_, err := s.Cancel(t.Context(), prefix+"-long", markup+strings.Repeat("endless", 100))
+	check(t, err)
+	p := visit(t, s, "#/transfers?search="+prefix, chromedp.EmulateViewport(320, 640))
+	p.until(`document.querySelectorAll('tbody tr').length === 3`)
+	noMarkup := func() {
+		t.Helper()
+		if p.fits(); value[int](p, `document.images.length`) > 0 {
+			t.Error("markup became an element")
+		}
+	}
+	p.shows("tbody", markup)
+	noMarkup()
+	for id := range names {
+		p.goTo("#/transfers/" + id)
+		p.until(`[...document.querySelectorAll('dd')].some((e) => e.innerText === %q)`, id)
+		noMarkup()
+	}
+}

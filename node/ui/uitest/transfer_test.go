@@ -1,0 +1,183 @@
+package uitest
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	cdpbrowser "github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/chromedp"
+
+	pb "godwit/protos/godwit/v1"
+	"godwit/storage/backend/webtest"
+)
+
+// stalling returns an origin whose responses stop in the middle until release is called.
+func stalling(t *testing.T) (origin *webtest.Origin, release func()) {
+	t.Helper()
+	released := make(chan struct{})
+	behavior := webtest.Behavior{StallAt: 2 << 20, StallTimes: webtest.Always, StallUntil: released}
+	return webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20, Behavior: behavior}), func() { close(released) }
+}
+
+func verify(t *testing.T, origin *webtest.Origin, file string) {
+	t.Helper()
+	got, err := os.Open(file)
+	check(t, err)
+	defer func() { _ = got.Close() }()
+	check(t, origin.Content().Verify(got))
+}
+
+func TestAddAndWatchToTheEnd(t *testing.T) {
+	t.Parallel()
+	origin, release := stalling(t)
+	s, name := sharedServer(t), unique("film")
+	p := visit(t, s, "#/transfers?search="+name)
+	p.press("Add")
+	p.fill("urls", origin.URL("/"+name))
+	p.fill("destination", s.place("").GetUrl())
+	p.press("Download")
+	p.shows("h1", name)
+	p.shows(".badge", "Running")
+	release()
+	p.shows(".badge", "Completed")
+	verify(t, origin, filepath.Join(s.files, name))
+}
+
+// An error is shown beside its field, and accepted URLs are not added twice.
+func TestAddSaysWhatIsWrong(t *testing.T) {
+	t.Parallel()
+	s := sharedServer(t)
+	p := visit(t, s, "#/add")
+	p.fill("urls", nowhere+unique("good")+"\ngopher://127.0.0.1/bad")
+	p.fill("destination", "file:///not-below-a-root/")
+	p.press("Download")
+	p.until(`document.querySelector('#field-destination-problem')?.innerText`)
+	p.fill("destination", s.place("").GetUrl())
+	p.press("Options")
+	p.fill("sha256", strings.Repeat("0", 64))
+	p.press("Download")
+	p.shows("#field-sha256-problem", "a single URL")
+	p.fill("sha256", "")
+	p.press("Download")
+	p.shows("#field-urls-problem", "Added 1 download.")
+	if left := value[string](p, `document.querySelector('[name=urls]').value`); left != "gopher://127.0.0.1/bad" {
+		t.Errorf("the form still has %q", left)
+	}
+}
+
+func TestFailureIsExplainedAndRetried(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})
+	s, id := sharedServer(t), unique("gone")
+	s.download(t, id, origin.URL("/gone"), id)
+	p := visit(t, s, "#/transfers?status=FAILED&search="+id)
+	p.rowShows(id, "Failed")
+	failed, reasons, err := s.Explain(t.Context(), id)
+	check(t, err)
+	p.rowShows(id, failed.GetError().GetMessage())
+	p.press(id)
+	p.shows(".reasons", reasons[0])
+	p.shows(".timeline", failed.GetError().GetMessage())
+	origin.Set(func(b *webtest.Behavior) { b.Status = 0 })
+	p.press("Retry " + id)
+	p.shows(".badge", "Completed")
+}
+
+// A failed transfer gets a new URL in place. The dialog keeps the input while the API rejects it.
+func TestEditTheURLOfAFailedTransfer(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1000})
+	origin.Handle("/old", http.NotFoundHandler())
+	s, id := sharedServer(t), unique("moved")
+	s.download(t, id, origin.URL("/old"), id)
+	p := visit(t, s, "#/transfers/"+id)
+	p.shows(".badge", "Failed")
+	p.press("Edit " + id)
+	p.fill("url", "gopher://127.0.0.1/new")
+	p.fill("priority", "HIGH")
+	p.press("Save")
+	p.until(`document.querySelector('dialog [role=alert]')?.innerText`)
+	p.fill("url", origin.URL("/new"))
+	p.press("Save")
+	p.shows(".badge", "Completed")
+	verify(t, origin, filepath.Join(s.files, id))
+	if got := s.get(t, id).GetPriority(); got != pb.PriorityClass_HIGH {
+		t.Errorf("the priority is %v", got)
+	}
+}
+
+// A paused transfer gets new headers, and keeps what the user has not changed.
+func TestEditTheHeadersOfAPausedTransfer(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1})
+	origin.Handle("/private", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Key") != "new: key" || r.Header.Get("X-Kept") != "yes" || r.Header["X-Removed"] != nil {
+			w.WriteHeader(http.StatusForbidden)
+		}
+	}))
+	s, id := sharedServer(t), unique("private")
+	wanted := s.transfer(id, origin.URL("/private"), id)
+	wanted.RecoverableStatuses, wanted.LimitRate = []int32{http.StatusForbidden}, 1_234_567
+	wanted.Headers = []*pb.Header{{Name: "X-Key", Value: "old"}, {Name: "X-Kept", Value: "yes"}, {Name: "X-Removed", Value: "yes"}}
+	_, err := s.Create(t.Context(), wanted, true)
+	check(t, err)
+	p := visit(t, s, "#/transfers/"+id)
+	p.shows(".badge", "Needs attention")
+	p.press("Edit " + id)
+	p.fill("headers", "no colon")
+	p.press("Save")
+	p.shows("dialog [role=alert]", "Header 1 must have the form")
+	p.fill("headers", "X-Key: new: key\nX-Removed:")
+	p.press("Save")
+	p.shows(".badge", "Completed")
+	if got := s.get(t, id); got.GetLimitRate() != wanted.GetLimitRate() || got.GetSource().GetUrl() != origin.URL("/private") {
+		t.Errorf("other settings have changed: %v", got)
+	}
+}
+
+// A running transfer says what limits it, and takes a new rate limit.
+func TestEditTheRateOfARunningTransfer(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20})
+	s, id := sharedServer(t), unique("slow")
+	wanted := s.transfer(id, origin.URL("/slow"), id)
+	wanted.LimitRate = 10 << 10
+	_, err := s.Create(t.Context(), wanted, true)
+	check(t, err)
+	p := visit(t, s, "#/transfers/"+id)
+	p.shows(".badge", "Running")
+	p.until(`document.querySelector('.reasons').innerText`)
+	p.press("Edit " + id)
+	p.shows("dialog", "pause the transfer first")
+	p.fill("limitRate", "500")
+	p.press("Save")
+	p.shows(".badge", "Completed")
+	p.shows("main", "500.0 MiB/s")
+}
+
+// The browser saves a completed file, also behind a proxy. If the file is gone, the page says so.
+func TestDownloadACompletedFile(t *testing.T) {
+	t.Parallel()
+	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 300_000})
+	s, name, folder := sharedServer(t), unique("report")+".bin", t.TempDir()
+	s.download(t, name, origin.URL("/report"), name)
+	p := visit(t, behindProxy(t, s), "#/transfers?search="+name)
+	p.do(command(cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{
+		Behavior: cdpbrowser.SetDownloadBehaviorBehaviorAllow, DownloadPath: folder, EventsEnabled: new(true),
+		BrowserContextID: chromedp.FromContext(p.ctx).BrowserContextID,
+	}))
+	p.press("Download " + name)
+	select {
+	case <-p.downloaded:
+	case <-time.After(patience):
+		t.Fatalf("the browser has saved nothing\n%s", p.text("body"))
+	}
+	verify(t, origin, filepath.Join(folder, name))
+	check(t, os.Remove(filepath.Join(s.files, name)))
+	p.press("Download " + name)
+	p.shows(".outcome.bad", "Download "+name+": ")
+}
