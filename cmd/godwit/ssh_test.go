@@ -88,6 +88,69 @@ func TestSSHConfiguration(t *testing.T) {
 	h.run("cp served/a local", 0, "")
 }
 
+func TestSyncToRestrictedServer(t *testing.T) {
+	h := newSSHHome(t)
+	server := sftptest.New(t, h.dir, nil)
+	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if strings.HasSuffix(r.Type, "stat") || strings.HasSuffix(r.Type, "rename") {
+			return sftptest.Denied
+		}
+		serve()
+		return sftptest.OK
+	})
+	h.write(".ssh/known_hosts", server.KnownHost())
+	h.write("out/d/a", "content")
+	h.write("in/extra", "old")
+	sync := "sync out/ sftp://bob:sesame@" + server.Addr + "/~/in/ -o json"
+	h.run(sync, 7, "")
+	h.run(sync+" --inplace --delete=all", 0, "")
+	got, _ := os.ReadFile("in/d/a")
+	if _, err := os.Stat("in/extra"); err == nil || string(got) != "content" {
+		t.Errorf("got %q, and for the extra file %v", got, err)
+	}
+	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if r.Writes {
+			t.Errorf("%s is sent again", r.Path)
+		}
+		serve()
+		return sftptest.OK
+	})
+	h.run(sync+" --inplace", 0, "")
+	h.run("sync out/ local/ --inplace", 2, "--inplace")
+}
+
+// TestFileThatGrows appends to the source whenever the server opens or describes a file.
+func TestFileThatGrows(t *testing.T) {
+	h := newSSHHome(t)
+	server, start := sftptest.New(t, h.dir, nil), strings.Repeat("line\n", 1000)
+	h.write(".ssh/known_hosts", server.KnownHost())
+	h.write("logs/a", start)
+	log, err := os.OpenFile("logs/a", os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	server.Intercept(func(r sftptest.Request, serve func()) sftptest.Status {
+		if serve(); r.Type == "fstat" || r.Type == "open" {
+			_, _ = log.WriteString("more\n") // the commands without --ignore-size show that this works
+		}
+		return sftptest.OK
+	})
+	home := "sftp://bob:sesame@" + server.Addr + "/~/"
+	h.run("put logs/a "+home+"refused", 1, "--ignore-size")
+	h.run("get "+home+"logs/a refused --retries 0", 1, "--ignore-size")
+	for command, result := range map[string]string{
+		"get " + home + "logs/a got": "got", "put logs/a " + home + "sent": "sent", "cp " + home + "logs/a " + home + "copied": "copied",
+		"sync " + home + "logs/ synced/": "synced/a",
+	} {
+		h.run(command+" --ignore-size", 0, "")
+		all, _ := os.ReadFile("logs/a")
+		if got, _ := os.ReadFile(result); len(got) < len(start) || !bytes.HasPrefix(all, got) {
+			t.Errorf("godwit %s: %d bytes", command, len(got))
+		}
+	}
+}
+
 func TestWrongPasswordIsSentOnce(t *testing.T) {
 	h := newSSHHome(t)
 	server := sftptest.New(t, h.dir, nil)

@@ -52,6 +52,8 @@ type end struct {
 	files *dir.Objects
 	// growing accepts files that are appended to while they are read.
 	growing bool
+	// inPlace writes to a file server without a temporary file.
+	inPlace bool
 	// hidden reports whether a path belongs to the node itself; nil if none can.
 	hidden func(path string) bool
 }
@@ -77,6 +79,7 @@ func New(backends *backend.Resolver, spec *tree.Spec, rules *tree.Rules) (*Mirro
 	if m.destination, err = newEnd(backends, to, false); err != nil {
 		return nil, err
 	}
+	m.destination.inPlace = t.Outgoing.InPlace
 	if to.URL = spec.BackupDir; to.URL != "" {
 		if m.backup, err = newEnd(backends, to, false); err != nil {
 			return nil, err

@@ -80,10 +80,14 @@ func (x *end) upload(name, token string) (*upload.Upload, error) {
 	if err != nil {
 		return nil, errcode.Errorf(errcode.PathInvalid, "the path does not form a valid URL")
 	}
-	return &upload.Upload{
+	u := &upload.Upload{
 		URL: at.URL, Headers: at.Headers, Network: at.Network, Name: path.Base(name), Connections: 1,
-		Outgoing: request.Outgoing{Name: name}, Session: remote.Session{URL: upload.PartialURLWith(destination, token)},
-	}, nil
+		Outgoing: request.Outgoing{Name: name, InPlace: x.inPlace},
+	}
+	if !x.inPlace {
+		u.Session.URL = upload.PartialURLWith(destination, token)
+	}
+	return u, nil
 }
 
 // send writes a file with the size and time of a version to a file server.

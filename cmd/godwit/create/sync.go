@@ -160,6 +160,12 @@ func (c *syncCommand) with(ctx context.Context, source, destination string, do f
 	if want.Template, err = c.template(source, destination); err != nil {
 		return err
 	}
+	if c.flags.inPlace {
+		if !locator.SchemeOf(want.GetTemplate().GetDestination().GetUrl()).InPlace {
+			return failure.Usagef("--inplace needs a DST on an SFTP or FTP server")
+		}
+		want.Template.Direction, want.Template.Upload = pb.Transfer_UPLOAD, &pb.Upload{Inplace: true}
+	}
 	if c.flags.backupDir != "" {
 		backup, err := c.locate(c.flags.backupDir, "--backup-dir")
 		if err != nil {

@@ -24,7 +24,7 @@ type syncFlags struct {
 
 	compare, ifExists, links     string
 	delete, maxDelete, backupDir string
-	perms, dryRun                bool
+	perms, dryRun, inPlace       bool
 	webhook, secretFile, exec    string
 	notify                       []string
 }
@@ -47,6 +47,7 @@ func (f *syncFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.backupDir, "backup-dir", "", "move replaced and deleted files to this `folder` outside DST")
 	option.AddWord(cmd, &f.links, "links", "", "what to do with symbolic links (default skip)", "skip", "keep", "follow")
 	fs.BoolVar(&f.perms, "perms", false, "copy permission bits between local folders")
+	fs.BoolVar(&f.inPlace, "inplace", false, "write directly to the final names, for SFTP and FTP servers that refuse renames")
 	fs.BoolVar(&f.dryRun, "dry-run", false, "list what a run would do, and change nothing")
 	fs.StringVar(&f.webhook, "webhook", "", "call this `URL` at the end of each run")
 	fs.StringVar(&f.secretFile, "webhook-secret-file", "", "`file` with the secret that signs webhook requests, whsec_… (default: a new secret)")

@@ -134,7 +134,17 @@ func (c *Client) inSession(ctx context.Context, to account, request func(*sessio
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
 	var attributes fs.FileInfo
 	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
-		attributes, err = s.sftp.Stat(file.path)
+		if attributes, err = s.sftp.Stat(file.path); !isRefusal(err) || errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		switch there, lookupErr := lookup(s, file.path); {
+		case lookupErr != nil:
+			return lookupErr
+		case there.missing:
+			return fs.ErrNotExist
+		case there.info != nil && there.info.Mode()&fs.ModeSymlink == 0:
+			attributes, err = there.info, nil
+		}
 		return err
 	})
 	info := fileserver.UnknownFile

@@ -246,6 +246,9 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), func(s *session) error {
 		// Remove of the library also removes an empty folder.
 		info, err := s.sftp.Lstat(pathOf(u))
+		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
+			info, err = listed(s, pathOf(u))
+		}
 		if isDir = err == nil && info.IsDir(); err != nil || isDir {
 			return err
 		}
