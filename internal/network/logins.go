@@ -3,6 +3,7 @@ package network
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -95,15 +96,27 @@ func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers
 	if !wholeServer {
 		folder = u.ResolveReference(&url.URL{Path: "."}).Path
 	}
-	return l.begin(ctx, []any{method, u.Scheme, u.Host, headers, n}, folder, requestWait)
+	a, e := l.begin(ctx, []any{method, u.Scheme, u.Host, headers, n}, folder, requestWait)
+	if a != nil {
+		a.path = u.Path
+	} else if other, ok := errors.AsType[refusedPath](e.Err); ok && string(other) != u.Path {
+		e.Message += " for another file, so the password was not sent again"
+	}
+	return a, e
 }
+
+// refusedPath is the cause of a remembered refusal: the path of the request that got it.
+type refusedPath string
+
+func (refusedPath) Error() string { return "the password was refused before" }
 
 // LoginAttempt is one use of some credentials. The methods of a nil attempt do nothing.
 type LoginAttempt struct {
 	logins *Logins
 	state  *loginState
-	folder string
-	began  time.Time
+	// folder and path are those of an HTTP request.
+	folder, path string
+	began        time.Time
 	// trial is not nil if others wait for the attempt.
 	trial chan struct{}
 }
@@ -193,7 +206,9 @@ func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
 	switch {
 	case a == nil:
 	case status == http.StatusUnauthorized:
-		a.refused(refusal())
+		e := *refusal()
+		e.Err = refusedPath(a.path)
+		a.refused(&e)
 	case status >= http.StatusOK && status < http.StatusBadRequest:
 		a.accepted()
 	}

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -173,7 +174,7 @@ func (p Place) testRefusedLogin(t *testing.T) {
 	p.Relay.CutAfter(0) // a request would end with another error
 	_, _, err = p.read(t, wrong.at("login/second").Request())
 	p.Relay.CutAfter(-1)
-	if e := coded(t, err); e.Code != refusal.Code || e.Message != refusal.Message {
+	if e := coded(t, err); e.Code != refusal.Code || !strings.HasPrefix(e.Message, refusal.Message) {
 		t.Errorf("the second file: got %v, want %v", err, refusal)
 	}
 	p.stat(t, "login/first")
