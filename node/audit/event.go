@@ -102,6 +102,9 @@ func (e *Event) Fail(err error) {
 			return
 		}
 		l.Result, l.Cause = string(known.Code), shorten(known.Message)
+		if known.Code == errcode.AuthExpired && l.Kind != "" {
+			return // the call was allowed, and has read or changed something until now
+		}
 		if status := known.Code.Info().HTTP; status == http.StatusUnauthorized || status == http.StatusForbidden || known.Code == errcode.NamespaceNotFound {
 			l.Kind = Refusal
 		}
@@ -157,6 +160,14 @@ func (l *line) describe(m proto.Message) {
 		}
 	case *pb.ListEntriesRequest:
 		l.addPlace("source", cmp.Or(m.GetUrl(), m.GetPlace().GetUrl()))
+	case *pb.UpdateTransferRequest:
+		l.addPlace("url", m.GetUrl())
+	case *pb.Remote:
+		l.addPlace("url", m.GetUrl())
+	case *pb.Namespace:
+		l.addDetail("roots", strings.Join(m.GetRoots(), ","))
+		l.addDetail("egressAllow", strings.Join(m.GetEgressAllow(), ","))
+		l.addDetail("commands", strings.Join(m.GetCommands(), ","))
 	case *pb.Binding:
 		l.addDetail("issuer", m.GetIssuer())
 		l.addDetail("subject", m.GetSubject())

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"godwit/transfer/errcode"
 )
 
 func change(l *Log, id string) {
@@ -45,5 +47,16 @@ func TestRotationAndFailure(t *testing.T) {
 	change(l, "lost")
 	if strings.Count(logged.String(), "level=ERROR") != 1 {
 		t.Errorf("lost lines must be reported once:\n%s", &logged)
+	}
+}
+
+func TestAReadThatIsCutOffRemainsARead(t *testing.T) {
+	for kind, want := range map[Kind]Kind{Read: Read, "": Refusal} {
+		e := &Event{}
+		e.SetAction("Test", kind)
+		e.Fail(errcode.Errorf(errcode.AuthExpired, "revoked"))
+		if got := e.finish(); got.Kind != want || got.Result != "auth.expired" {
+			t.Errorf("%q became %+v", kind, got)
+		}
 	}
 }

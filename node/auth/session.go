@@ -54,8 +54,8 @@ func (s Session) check(route string) error {
 			allowed = append(allowed, string(r.role))
 		}
 	}
-	return errcode.Errorf(errcode.Denied, "%s has the role %s, but %s needs the role %s",
-		s.Name, s.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, " or "))
+	return errcode.Errorf(errcode.Denied, "%s has the role %s, but %s is allowed only for: %s",
+		s.Name, s.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
 // decide selects the namespace of a call and checks the rule of its route. Named are the values of
