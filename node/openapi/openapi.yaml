@@ -9,6 +9,9 @@ info:
     for an absent field. An error response has the Failure schema; its stable code is in
     details[0].debug.code and begins the message.
 
+    The header Godwit-Namespace selects the namespace of a call. Without it, a call works in the
+    namespace of its token, or in "default". The role of the token decides which calls are allowed.
+
     Streams follow the Connect protocol: media type application/connect+json, each message in an
     envelope of one byte of flags and four bytes of length, big endian; the last envelope has flag 2.
   license:
