@@ -295,6 +295,10 @@ func (m *meter) Transfers(s, direction string, n int) {
 	m.counts["transfers "+s+" "+direction] = n
 }
 
+func (m *meter) NamespaceTransfers(ns, s, direction string, n int) {
+	m.Transfers(ns+" "+s, direction, n)
+}
+
 // errorLog keeps all log lines for checks.
 type errorLog struct {
 	mu    sync.Mutex

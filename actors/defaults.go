@@ -21,6 +21,7 @@ func (nopMeter) TaskDelivery(string)                            {}
 func (nopMeter) Refetched(string, int64)                        {}
 func (nopMeter) Takeover(string, time.Duration)                 {}
 func (nopMeter) QuotaExceeded(string)                           {}
+func (nopMeter) NamespaceTransfers(string, string, string, int) {}
 func (nopMeter) Fenced()                                        {}
 func (nopMeter) StateWrite(string, string, time.Duration)       {}
 func (nopMeter) Waited(string, request.Priority, time.Duration) {}

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"godwit/actors"
@@ -15,6 +17,7 @@ import (
 	"godwit/cluster/placement"
 	"godwit/storage/backend"
 	"godwit/transfer"
+	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
 )
@@ -116,6 +119,9 @@ func TestAShareComesBackFromLongDownloads(t *testing.T) {
 				c.wantRunning(map[string]int{"a": 4})
 				settle(6 * time.Second)
 				c.wantRunning(map[string]int{"a": 3, "b": 1})
+				if got := c.meter.count("transfers b RUNNING DOWNLOAD"); got != 1 {
+					c.Errorf("the meter has %d running downloads of b, want 1", got)
+				}
 				for _, id := range c.ids {
 					c.want(c.any(0), c.await(c.any(0), id).State.Spec.ID, transfer.PhaseCompleted)
 					c.checkResult(namespace.Plain(id))
@@ -169,6 +175,58 @@ func TestMaxRunningHoldsInACluster(t *testing.T) {
 		if _, most := c.source.Active(); most != 5 {
 			c.Errorf("%d downloads ran at a time, want 5", most)
 		}
+	})
+}
+
+// accepted creates downloads at the same time at one node, and returns how many the quota has accepted.
+func (c *sharedCluster) accepted(sys *actors.System, ns string, n int) int {
+	var created atomic.Int64
+	var all sync.WaitGroup
+	for range n {
+		spec := c.next(ns, "")
+		all.Go(func() {
+			switch _, _, err := sys.Create(c.Context(), spec, false); {
+			case err == nil:
+				created.Add(1)
+			case record.AsError(err).Code != errcode.Quota:
+				c.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	return int(created.Load())
+}
+
+func TestMaxQueuedHoldsInACluster(t *testing.T) {
+	inShared(t, 3, 32, time.Minute, func(c *sharedCluster) {
+		c.set(namespace.Settings{Name: "a", MaxRunning: 1, MaxQueued: 10}, namespace.Settings{Name: "b"})
+		want := func(node int, ns string, n, want int) {
+			c.Helper()
+			if got := c.accepted(c.any(node), ns, n); got != want {
+				c.Fatalf("%d of %d downloads were accepted, want %d", got, n, want)
+			}
+		}
+		want(0, "b", 20, 20)
+		ids := c.submit("a", "", 3)
+		settle(2 * time.Second)
+		want(0, "a", 30, 8) // one runs, and two wait
+		want(1, "a", 2, 0)
+		if got := c.meter.count("quota a"); got != 24 {
+			c.Errorf("%d refusals were counted, want 24", got)
+		}
+
+		// A repeated call is no new transfer.
+		again := c.spec(namespace.Plain(ids[2]), oneConnection)
+		again.ID = ids[2]
+		if _, created, err := c.any(0).Create(c.Context(), again, true); created || err != nil {
+			c.Fatalf("created %v, %v", created, err)
+		}
+		waiting := slices.IndexFunc(c.getAll(ids), func(s *record.Snapshot) bool { return s.State.Phase == transfer.PhaseQueued })
+		c.command(c.any(0), ids[waiting], transfer.Cancel{})
+		synctest.Wait()
+		want(1, "a", 3, 1)
+		c.set(namespace.Settings{Name: "a", MaxRunning: 1, MaxQueued: 15})
+		want(2, "a", 9, 5)
 	})
 }
 

@@ -11,7 +11,9 @@ import (
 // Meter receives the number of transfers in a state. Implementations must be safe for concurrent
 // use and must not block.
 type Meter interface {
+	// Transfers has the sum for all namespaces.
 	Transfers(status, direction string, n int)
+	NamespaceTransfers(namespace, status, direction string, n int)
 }
 
 // Index has the entries of all transfers of an incarnation. Shards write to it, and the registry
@@ -113,6 +115,7 @@ func (x *Index) count(e *Entry, by int32) {
 	x.totals[total] += int(by)
 	if x.meter != nil {
 		x.meter.Transfers(k.Status, string(k.Direction), x.totals[total])
+		x.meter.NamespaceTransfers(k.Namespace, k.Status, string(k.Direction), x.ordered.count(k))
 	}
 	key := attentionKey{k.Namespace, string(e.common.Value().attention)}
 	if key.code == "" {
@@ -140,6 +143,7 @@ func (x *Index) Close() {
 	defer x.mu.Unlock()
 	for _, k := range x.ordered.Kinds() {
 		x.meter.Transfers(k.Status, string(k.Direction), 0)
+		x.meter.NamespaceTransfers(k.Namespace, k.Status, string(k.Direction), 0)
 	}
 	x.meter = nil
 }

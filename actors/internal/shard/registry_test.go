@@ -31,7 +31,8 @@ import (
 // uncounted is a Meter that counts nothing.
 type uncounted struct{}
 
-func (uncounted) Transfers(string, string, int) {}
+func (uncounted) Transfers(string, string, int)                  {}
+func (uncounted) NamespaceTransfers(string, string, string, int) {}
 
 // testFixture is the registry of a node without a cluster, which grants no slots.
 type testFixture struct {
