@@ -17,7 +17,7 @@ func TestExplainUpload(t *testing.T) {
 		return s
 	}
 	for want, s := range map[string]*transfer.State{
-		"is being asked": upload(func(*transfer.State) {}),
+		"is being asked":                 upload(func(*transfer.State) {}),
 		"the checksum is being computed": upload(func(s *transfer.State) { s.Spec.Outgoing.DigestHeaders = true }),
 		"tus, because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
 			s.Session = remote.Session{Protocol: remote.ProtocolTus, Reason: "it says so", Offset: 4}

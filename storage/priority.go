@@ -8,7 +8,10 @@ type Priority int
 // The priorities, from highest to lowest. The zero value is PriorityNormal.
 const (
 	// PriorityLease is for leases and the record of owners. These requests never wait for others.
-	PriorityLease Priority = iota - 1
+	PriorityLease Priority = iota - 2
+	// PriorityHandover is for the requests with which a running transfer changes its node. The transfer
+	// stands still during several of them in a row, so they pass the queue of PriorityNormal.
+	PriorityHandover
 	// PriorityNormal is for requests that a caller or a transfer waits for, such as claims and ends.
 	PriorityNormal
 	// PriorityCreate is for the first record of a transfer, so that a long list does not hold up the

@@ -87,6 +87,26 @@ func TestClientFollowsThrottling(t *testing.T) {
 	})
 }
 
+func TestHandoverPassesNormalRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, order := &limiter{limit: 1, active: 1}, ""
+		for _, name := range "nnnhhh" {
+			p := map[rune]storage.Priority{'n': storage.PriorityNormal, 'h': storage.PriorityHandover}[name]
+			go func() {
+				if _, err := l.acquire(t.Context(), p); err == nil {
+					order += string(name)
+					l.release()
+				}
+			}()
+			synctest.Wait()
+		}
+		l.release()
+		if synctest.Wait(); order != "hnhnhn" {
+			t.Errorf("the order is %s, want hnhnhn", order)
+		}
+	})
+}
+
 func TestClientServesHigherPrioritiesFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clientWith(func(storagetest.Call) storagetest.Fault { return storagetest.Fault{Delay: latency} })

@@ -33,13 +33,30 @@ type limiter struct {
 type queue struct {
 	waiting list.List
 	passed  int
+	// handovers wait in the queue of storage.PriorityNormal, and get every second of its slots.
+	handovers    list.List
+	handoverLast bool
+}
+
+func (q *queue) len() int { return q.waiting.Len() + q.handovers.Len() }
+
+// pop removes the next request from a queue that is not empty.
+func (q *queue) pop() chan int {
+	from := &q.waiting
+	if q.handoverLast = q.handovers.Len() > 0 && (!q.handoverLast || from.Len() == 0); q.handoverLast {
+		from = &q.handovers
+	}
+	return from.Remove(from.Front()).(chan int)
 }
 
 // acquire waits for a slot, and returns the round to pass to release.
 func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, err error) {
-	granted, q := make(chan int, 1), &l.queues[p]
+	granted, waiting := make(chan int, 1), &l.queues[storage.PriorityNormal].handovers
+	if p != storage.PriorityHandover {
+		waiting = &l.queues[p].waiting
+	}
 	l.mu.Lock()
-	entry := q.waiting.PushBack(granted)
+	entry := waiting.PushBack(granted)
 	l.grant()
 	l.mu.Unlock()
 	select {
@@ -49,7 +66,7 @@ func (l *limiter) acquire(ctx context.Context, p storage.Priority) (round int, e
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	q.waiting.Remove(entry)
+	waiting.Remove(entry)
 	if len(granted) > 0 {
 		l.active--
 		l.grant()
@@ -93,7 +110,7 @@ func (l *limiter) congested() bool {
 
 func (l *limiter) noteBacklog() {
 	for p := range l.queues {
-		if l.limit < maxConcurrency && l.queues[p].waiting.Len() > 0 {
+		if l.limit < maxConcurrency && l.queues[p].len() > 0 {
 			l.backlog = time.Now()
 		}
 	}
@@ -106,7 +123,7 @@ func (l *limiter) grant() {
 		var next *queue
 		for p := range l.queues {
 			q := &l.queues[p]
-			if q.waiting.Len() == 0 {
+			if q.len() == 0 {
 				continue
 			}
 			if next == nil || q.passed >= turns[p] {
@@ -119,6 +136,6 @@ func (l *limiter) grant() {
 		}
 		next.passed = 0
 		l.active++
-		next.waiting.Remove(next.waiting.Front()).(chan int) <- l.round
+		next.pop() <- l.round
 	}
 }

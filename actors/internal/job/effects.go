@@ -99,10 +99,7 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 	}
 	key, version, phase := t.rec.Key, t.rec.Version, t.state.Phase
 	syncParts, dropSource := t.syncParts(ctx), t.dropSource()
-	priority := storage.PriorityNormal
-	if !releasing && t.onlyProgressed() {
-		priority = storage.PriorityProgress
-	}
+	priority := t.writePriority(releasing)
 	t.Await(ctx, func(c context.Context) any {
 		syncParts(c)
 		v, err := t.cfg.Records.Write(storage.WithPriority(c, priority), key, version, body)
@@ -114,6 +111,17 @@ func (t *job) persist(ctx actor.Context, releasing bool) {
 		}
 		return &recordSaved{env: env, ver: v, phase: phase, released: releasing, fenced: err != nil}
 	})
+}
+
+// writePriority returns the priority of the next write.
+func (t *job) writePriority(releasing bool) storage.Priority {
+	switch {
+	case releasing, t.leaving, t.Interrupted && t.takeoverReason != "":
+		return storage.PriorityHandover
+	case t.onlyProgressed():
+		return storage.PriorityProgress
+	}
+	return storage.PriorityNormal
 }
 
 // onlyProgressed reports whether the next write records progress for which nothing waits.

@@ -37,6 +37,8 @@ type Start struct {
 	Recovered bool
 	// Read is the record as it was read a moment ago, or nil.
 	Read *record.Transfer
+	// Interrupted: the transfer was running on its last node.
+	Interrupted bool
 	// Gained is when this node acquired the transfer.
 	Gained time.Time
 	// Followed is when a client last followed it, nil for never.
@@ -68,6 +70,8 @@ type job struct {
 	copying bool
 	// memory has small content that is not published yet; it may be nil.
 	memory *fetch.Memory
+	// leaving: the transfer is being released.
+	leaving bool
 	// syncing: the slot was released early, and the transfer is counted in Config.Syncing.
 	syncing bool
 	// response is the basis for the speed in reports to admission.
@@ -176,9 +180,12 @@ func (t *job) Load(ctx actor.Context) {
 		t.onLoaded(ctx, &recordLoaded{rec: given.Record, state: &given.Snapshot.State})
 		return
 	}
-	rec := t.Read
-	t.Read = nil
+	rec, priority := t.Read, storage.PriorityNormal
+	if t.Read = nil; t.Interrupted {
+		priority = storage.PriorityHandover
+	}
 	t.Go(ctx, func(c context.Context) any {
+		c = storage.WithPriority(c, priority)
 		if rec == nil {
 			var err *errcode.Error
 			if rec, err = t.cfg.Records.ReadWithRetry(c, t.ID); err != nil {

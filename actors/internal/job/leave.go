@@ -18,6 +18,7 @@ type partsFinished struct{}
 // onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
 // the next owner need not wait.
 func (t *job) onStopAll(ctx actor.Context, msg *message.StopAll) {
+	t.leaving = true
 	switch {
 	case !t.Owns():
 		t.released(ctx)

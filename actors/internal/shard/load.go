@@ -36,7 +36,7 @@ type (
 		mayResume bool
 		// endedVersion is the version of the record if the transfer has ended and has no work left.
 		endedVersion storage.Version
-		// interrupted is the record if the transfer was running.
+		// interrupted is the record if the transfer was running when its node ended or released it.
 		interrupted *recentRecord
 	}
 	// recordsListed has the records of a loaded shard.
@@ -94,6 +94,7 @@ func (s *shard) receiveRecords(ctx actor.Context) {
 // onLoadPermit loads the shard's records.
 func (s *shard) onLoadPermit(ctx actor.Context, msg *load) {
 	s.scope.Go(ctx, func(c context.Context) any {
+		c = storage.WithPriority(c, storage.PriorityHandover)
 		transfers, entities := record.SplitKeys(msg.Keys)
 		return &recordsListed{records: s.readEntries(c, transfers), entities: entities, ended: msg.Ended}
 	})
@@ -141,7 +142,7 @@ func (s *shard) listRecord(ctx context.Context, id string, read func() (*record.
 	if l.entry.Terminal() && !l.entry.NeedsCleanup {
 		l.endedVersion = rec.Version
 	}
-	if l.entry.Runs() {
+	if l.entry.Runs() || l.entry.WantsSlot && state.Done() > 0 && rec.Envelope.GetOwner().GetReleased() {
 		l.interrupted = &recentRecord{rec: rec, read: time.Now()}
 	}
 	l.mayResume = !s.cfg.OnDemand && s.cfg.MayResume(state)

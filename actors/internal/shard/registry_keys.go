@@ -40,6 +40,7 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 		shards = append(slices.DeleteFunc(shards, func(n int) bool { return !r.urgent[n] }), later...)
 	}
 	current.Go(ctx, func(c context.Context) any {
+		c = storage.WithPriority(c, storage.PriorityHandover)
 		warmSetsOf := func(int) []string { return nil }
 		if !r.cfg.SkipWarmSets {
 			warmSetsOf = r.cfg.Records.ListWarmKeys(c)

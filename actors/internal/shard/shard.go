@@ -213,9 +213,10 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 	}
 	t.restarting = false
 	cfg, id, self, began := &s.cfg.Config, t.entry.ID, ctx.Self(), s.began
+	interrupted := t.interrupted != nil
 	first, given, read := true, s.takeCachedRecord(t), t.takeRecent()
 	s.spawn(ctx, &t.child, "t-"+id, func() actor.Actor {
-		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
+		start := job.Start{ID: id, Reports: self, Given: given, Read: read, Interrupted: interrupted, Gained: began, Recovered: !first, Followed: &t.followed, First: request}
 		first, given, read, request = false, nil, nil, nil
 		return job.New(cfg, start)
 	})
