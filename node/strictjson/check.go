@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"godwit/transfer/chars"
 	"godwit/transfer/errcode"
 )
 
@@ -234,6 +235,9 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 		if isDuration(fd) {
 			return duration(token)
 		}
+		if isFieldMask(fd) {
+			return fieldMask(token)
+		}
 		if _, err := time.Parse(time.RFC3339Nano, text); !isString || err != nil {
 			return "a time as in RFC 3339"
 		}
@@ -247,7 +251,20 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 
 // wellKnown tells the messages that JSON writes as a string.
 func wellKnown(fd protoreflect.FieldDescriptor) bool {
-	return isDuration(fd) || fd.Message().FullName() == "google.protobuf.Timestamp"
+	return isDuration(fd) || isFieldMask(fd) || fd.Message().FullName() == "google.protobuf.Timestamp"
+}
+
+func isFieldMask(fd protoreflect.FieldDescriptor) bool {
+	return fd.Message().FullName() == "google.protobuf.FieldMask"
+}
+
+// fieldMask accepts names of fields as JSON writes them, separated by commas.
+func fieldMask(token json.Token) string {
+	text, isString := token.(string)
+	if !isString || !chars.Only(text, ",.") {
+		return "names of fields, separated by commas, such as readOnly,url"
+	}
+	return ""
 }
 
 func isDuration(fd protoreflect.FieldDescriptor) bool {
