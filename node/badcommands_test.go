@@ -14,6 +14,7 @@ import (
 
 	"godwit/node/command"
 	"godwit/node/config"
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
@@ -143,5 +144,38 @@ commands:
 	// Children have it open for as long as they live.
 	if err := errors.Join(endlessGone(), forkingGone()); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestCommandsOfANamespace(t *testing.T) {
+	p := newParityAlone(t, func(c *config.Config) {
+		c.Commands = map[string]command.Config{"show": {Argv: []string{program(t, `echo "$GODWIT_TASK_NAMESPACE ${GODWIT_TASK_ID%%-*}"`)}}}
+	})
+	ml := p.team("ml")
+	allow := func(commands ...string) {
+		must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml", Commands: commands}, "commands"))(p)
+	}
+	fire := func(id string) (first *pb.TaskAttempt) {
+		must(ml.c.EnableCompletionGroup(p.ctx, id))(p)
+		p.eventually("an attempt has ended", func() bool {
+			if task, _ := ml.c.Task(p.ctx, "task_"+id); len(task.GetAttemptHistory()) > 0 {
+				first = task.GetAttemptHistory()[0]
+			}
+			return first.GetEndTime() != nil
+		})
+		return first
+	}
+	_, err := ml.c.CreateCompletionGroup(p.ctx, &pb.CompletionGroup{Id: "a", Exec: "show"})
+	p.refused(err, string(errcode.Command))
+	allow("show")
+	for _, id := range []string{"a", "b"} {
+		must(ml.c.CreateCompletionGroup(p.ctx, &pb.CompletionGroup{Id: id, Exec: "show"}))(p)
+	}
+	if got := fire("a"); got.GetOutput() != "ml task_a\n" {
+		t.Errorf("an allowed command: %v", got)
+	}
+	allow()
+	if got := fire("b"); got.GetError().GetCode() != string(errcode.Command) || got.GetOutput() != "" {
+		t.Errorf("a command that is no longer allowed: %v", got)
 	}
 }

@@ -3,9 +3,13 @@ package record
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	recordpb "godwit/protos/godwit/record/v1"
 	"godwit/transfer"
+	"godwit/transfer/namespace"
 	"godwit/transfer/request"
+	"godwit/transfer/warm"
 )
 
 // Readers of formats 1 and 2 cannot compute a SHA-384.
@@ -37,6 +41,26 @@ func TestFormatOfSchemes(t *testing.T) {
 		_, env, err := NewTransfer("a").Encode(&transfer.State{Spec: c.spec}, &recordpb.Owner{Node: "n1"}, 1, testSealer{})
 		if err != nil || env.GetFormat() != c.want {
 			t.Errorf("%s to %s: format %d, %v", c.spec.Source, c.spec.Destination, env.GetFormat(), err)
+		}
+	}
+}
+
+// Readers of format 3 would run the records of a namespace with the rights of the node.
+func TestFormatOfNamespaces(t *testing.T) {
+	owner := &recordpb.Owner{Node: "n1"}
+	for id, want := range map[string]uint32{"a": 1, namespace.Qualify("ml", "a"): 4} {
+		_, env, err := NewTransfer(id).Encode(&transfer.State{Spec: request.Spec{ID: id}}, owner, 1, testSealer{})
+		if err != nil || env.GetFormat() != want {
+			t.Errorf("transfer %s: format %d, %v", id, env.GetFormat(), err)
+		}
+		task := &Entity{stored: stored{Key: Address{KindTask, id}.Key(), Envelope: &recordpb.Envelope{}}}
+		if _, env, err = task.Encode(&recordpb.Task{Id: id}, owner); err != nil || env.GetFormat() != want {
+			t.Errorf("task %s: format %d, %v", id, env.GetFormat(), err)
+		}
+		set, err := SealWarmSet(&warm.State{Spec: warm.Spec{Name: id}}, &recordpb.WarmState{}, testSealer{})
+		plain, openErr := testSealer{}.Open(WarmPrefix+id, set.GetSealed())
+		if readable := proto.Unmarshal(plain, &recordpb.WarmState{}) == nil; err != nil || openErr != nil || readable != (want == 1) {
+			t.Errorf("warm set %s: readable for older versions: %v, %v, %v", id, readable, err, openErr)
 		}
 	}
 }

@@ -18,3 +18,12 @@ func TestKeyOfRecord(t *testing.T) {
 		t.Errorf("%x and %x", key, keyOf(&recorded))
 	}
 }
+
+func TestDownloadsAreSharedWithinANamespaceOnly(t *testing.T) {
+	key := func(ns, id string) string {
+		return string(keyOf(&transfer.State{Spec: request.Spec{ID: id, Source: "https://origin.example/f"}.In(ns)}))
+	}
+	if key("ml", "a") != key("ml", "b") || key("ml", "a") == key("web", "a") || key("ml", "a") == key("default", "a") {
+		t.Error("the keys do not follow the namespaces")
+	}
+}
