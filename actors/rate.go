@@ -44,3 +44,24 @@ func (m *rateMeter) perSecond() int64 {
 	}
 	return sum / window
 }
+
+// namespaceRates has a rateMeter for each namespace. The zero value is ready.
+type namespaceRates struct{ meters sync.Map }
+
+func (r *namespaceRates) add(ns string, n int64) {
+	m, found := r.meters.Load(ns)
+	if !found {
+		m, _ = r.meters.LoadOrStore(ns, &rateMeter{})
+	}
+	m.(*rateMeter).add(n)
+}
+
+// perSecond returns the rate of one namespace, or of all if ns is "".
+func (r *namespaceRates) perSecond(ns string) (sum int64) {
+	for name, m := range r.meters.Range {
+		if ns == "" || name == ns {
+			sum += m.(*rateMeter).perSecond()
+		}
+	}
+	return sum
+}

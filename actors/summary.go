@@ -85,24 +85,24 @@ func (na *nodeAdmin) statusHere(ctx context.Context, ns string) (*clusterpb.Stat
 	if err != nil {
 		return nil, err
 	}
-	res.Received, res.Sent = na.throughput.received.perSecond(), na.throughput.sent.perSecond()
+	res.Received, res.Sent = na.throughput.received.perSecond(ns), na.throughput.sent.perSecond(ns)
 	return res, nil
 }
 
 // throughputMeter is a Meter that also measures the throughput.
 type throughputMeter struct {
 	Meter
-	received, sent rateMeter
+	received, sent namespaceRates
 }
 
 // Received implements [Meter].
 func (m *throughputMeter) Received(ns, host string, n int64) {
-	m.received.add(n)
+	m.received.add(ns, n)
 	m.Meter.Received(ns, host, n)
 }
 
 // Sent implements [Meter].
 func (m *throughputMeter) Sent(ns, host string, n int64) {
-	m.sent.add(n)
+	m.sent.add(ns, n)
 	m.Meter.Sent(ns, host, n)
 }

@@ -273,6 +273,9 @@ func TestExportAndImportKeepNamespaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.cfg.StateStore = "dir://" + dir
+	if f := find(t, Doctor(p.ctx, DoctorConfig{Config: p.cfg}), "remotes", "ml/r"); f.Severity != SeverityOK {
+		t.Errorf("the doctor has found %+v", f)
+	}
 	p.begin()
 
 	_, err := p.c.Get(p.ctx, "t")

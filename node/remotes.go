@@ -6,8 +6,10 @@ import (
 
 	"godwit/actors/record"
 	"godwit/internal/network"
+	"godwit/node/access"
 	"godwit/node/config"
 	"godwit/node/secret"
+	"godwit/node/teams"
 	"godwit/storage"
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/s3"
@@ -30,7 +32,6 @@ func (n *Node) s3Config(ns string, reach network.Config, objects *s3.Objects) s3
 // remotes checks that the secret of each remote can be read, and that a service with this
 // configuration may use the remote. No server is contacted.
 func (d *doctor) remotes(cfg config.Config, state config.StateStore, records storage.RecordStore) {
-	const area = "remotes"
 	n, store := &Node{cfg: cfg, state: state}, &record.Store{Records: records}
 	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
 	if key == nil && err == nil {
@@ -42,8 +43,23 @@ func (d *doctor) remotes(cfg config.Config, state config.StateStore, records sto
 	if err != nil || n.openAccess(nil) != nil {
 		return // other findings report the key and the configuration
 	}
+	registry := teams.New(teams.Config{Logger: cfg.Logger})
+	defer registry.Close()
+	_ = registry.Open(d.ctx, store) // another finding reports the record; the default namespace remains
+	for _, settings := range registry.All() {
+		rules := n.access
+		if settings.Name != namespace.Default {
+			rules = rules.Restrict(settings)
+		}
+		d.remotesOf(store, rules)
+	}
+}
+
+// remotesOf checks the remotes of the namespace to which the rules apply.
+func (d *doctor) remotesOf(store *record.Store, rules access.Rules) {
+	const area = "remotes"
 	for after := ""; ; {
-		names, err := store.Remotes(d.ctx, namespace.Default, after, record.ListPage)
+		names, err := store.Remotes(d.ctx, rules.Namespace(), after, record.ListPage)
 		if err != nil {
 			d.note(area, "list", err, "")
 		}
@@ -51,15 +67,19 @@ func (d *doctor) remotes(cfg config.Config, state config.StateStore, records sto
 			return
 		}
 		for _, after = range names {
+			subject := after
+			if ns, name := namespace.Split(after); ns != namespace.Default {
+				subject = ns + "/" + name
+			}
 			switch r, err := store.Remote(d.ctx, after); {
 			case err != nil:
-				d.note(area, after, err, "")
+				d.note(area, subject, err, "")
 			case r.SecretErr != nil:
-				d.add(area, after, SeverityWarning, r.SecretErr.Message+"; give it again with 'godwit remote set --secret-file'")
-			case n.access.CheckRemote(&r) != nil:
-				d.add(area, after, SeverityWarning, "a service cannot use the remote: "+n.access.CheckRemote(&r).Message)
+				d.add(area, subject, SeverityWarning, r.SecretErr.Message+"; give it again with 'godwit remote set --secret-file'")
+			case rules.CheckRemote(&r) != nil:
+				d.add(area, subject, SeverityWarning, "a service cannot use the remote: "+rules.CheckRemote(&r).Message)
 			default:
-				d.add(area, after, SeverityOK, "the record can be read, and the access rules allow the place")
+				d.add(area, subject, SeverityOK, "the record can be read, and the access rules allow the place")
 			}
 		}
 	}
