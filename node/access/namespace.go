@@ -2,6 +2,7 @@ package access
 
 import (
 	"slices"
+	"strings"
 
 	"godwit/transfer/errcode"
 	"godwit/transfer/locator"
@@ -42,9 +43,12 @@ func (r Rules) CheckCommand(name string) *errcode.Error {
 	}
 }
 
-// isForeign reports whether a path leads into a root of another namespace.
+// isForeign reports whether a path is a root of another namespace, or lies below one.
 func (r Rules) isForeign(path string) bool {
-	return len(r.Foreign) > 0 && (isBelow(r.Foreign, path+"/") || !r.namesOnly && isBelow(r.Foreign, existingPart(path)+"/"))
+	return slices.ContainsFunc(r.Foreign, func(root string) bool {
+		rest, found := strings.CutPrefix(path, root)
+		return found && (rest == "" || rest[0] == '/')
+	})
 }
 
 // checkIdentity refuses the places of a transfer that need the S3 credentials of the node.

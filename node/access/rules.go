@@ -169,6 +169,10 @@ func (r Rules) checkNear(place, field string) *errcode.Error {
 	if !isFile {
 		denied.Code, shown = errcode.KeyReserved, place
 	}
+	resolved := path
+	if isFile && !r.namesOnly {
+		resolved = existingPart(path)
+	}
 	switch {
 	case r.spooled(place):
 		denied.Message = shown + " is reserved for the node's temporary upload data; choose another place"
@@ -176,9 +180,9 @@ func (r Rules) checkNear(place, field string) *errcode.Error {
 		denied.Message = shown + " is reserved for the node's state; choose another place"
 	case isFile && !r.Personal && !isBelow(r.Roots, path):
 		denied.Message = r.outside(path)
-	case isFile && r.isForeign(path):
+	case isFile && (r.isForeign(path) || r.isForeign(resolved)):
 		denied.Message = path + " belongs to another namespace"
-	case isFile && !r.namesOnly && r.isPrivate(path):
+	case isFile && !r.namesOnly && r.isPrivate(resolved):
 		denied.Message = path + " is reserved for the node's state or keys; choose another path"
 	default:
 		return nil
@@ -197,11 +201,11 @@ func (r Rules) outside(path string) string {
 	return path + " is not allowed: the node has no --file-root"
 }
 
-// isPrivate reports whether a path names something private or lies below it. A root inside a private
+// isPrivate reports whether a path without links names something private or lies below it. A root inside a private
 // folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
 	private, root := isOneOf(r.Private), isOneOf(r.Roots)
-	for at := existingPart(path); ; at = filepath.Dir(at) {
+	for at := path; ; at = filepath.Dir(at) {
 		info, err := os.Stat(at)
 		switch {
 		case err == nil && private(info):

@@ -18,7 +18,7 @@ import (
 // ErrNotFolder if it is below one.
 func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
 	const op = "stat"
-	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) && !o.isExcluded(name) {
+	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
 		return storage.ObjectInfo{}, o.fail(op, name, fs.ErrNotExist)
 	}
 	f, info, err := o.openObject(ctx, op, name)
