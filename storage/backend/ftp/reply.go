@@ -38,6 +38,8 @@ const (
 	intermediate
 	transientFailure
 	permanentFailure
+	// protectedReply is encoded by a mechanism of RFC 2228, which godwit never asks for.
+	protectedReply
 )
 
 // maxReply bounds a reply in bytes, and maxQuote the part of it that a message quotes.
@@ -113,7 +115,7 @@ func cutCode(line string) (code int, last bool, text string) {
 		return 0, false, line
 	}
 	code, err := strconv.Atoi(line[:3])
-	if err != nil || code/100 < preliminary || code/100 > permanentFailure {
+	if err != nil || code/100 < preliminary || code/100 > protectedReply {
 		return 0, false, line
 	}
 	return code, !strings.HasPrefix(line[3:], "-"), line[min(len(line), 4):]

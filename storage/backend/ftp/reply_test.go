@@ -14,6 +14,7 @@ func parseReply(text string) (*reply, error) {
 func TestReadReply(t *testing.T) {
 	for text, want := range map[string]string{
 		"200 ok\r\n":                            "200 ok",
+		"633 sealed\r\n":                        "633 sealed",
 		"200\n":                                 "200",
 		"\r\nbanner\r\n220 ready\r\n":           "220 ready",
 		"230-a\r\n b\r\n230-c\r\n230 d\r\n":     "230 a b c d",
