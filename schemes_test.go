@@ -24,6 +24,7 @@ var notPlaces = map[string]string{
 	"internal/network/egress/policy.go CheckWebhook": "a webhook",
 	"internal/network/framing/header.go parseStatus": "the version in a status line",
 	"internal/network/framing/reader.go checkStart":  "the version in a status line",
+	"internal/network/classify.go isPlainHTTP":       "the version in a status line",
 	"internal/network/tunnel.go newProxyDialer":      "a proxy",
 	"internal/webhook/webhook.go sameReceiver":       "a webhook",
 	"internal/webhook/webhook.go send":               "a webhook",

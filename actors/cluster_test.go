@@ -380,7 +380,7 @@ func TestClusterDrain(t *testing.T) {
 		if got, want := c.meter.count("received"), 12*8*partSize; got != want || mine == 0 {
 			c.Errorf("received %d bytes for %d of 12 files, %d of them moved", got, want, mine)
 		}
-		if n, err := c.any(2).Cordon(c.Context(), "n1", false); err != nil {
+		if n, err := c.any(2).Cordon(c.Context(), "n1", false); err != nil || n.State != actors.MemberAlive {
 			c.Fatalf("%+v, %v", n, err)
 		}
 		settle(2 * time.Second)
@@ -587,8 +587,8 @@ func TestClusterWithoutAnybody(t *testing.T) {
 
 func (c *testCluster) cordon(name string, cordoned bool) {
 	c.Helper()
-	if _, err := c.any(0).Cordon(c.Context(), name, cordoned); err != nil {
-		c.Fatal(err)
+	if n, err := c.any(0).Cordon(c.Context(), name, cordoned); err != nil || n.Cordoned != cordoned {
+		c.Fatalf("%+v, %v", n, err)
 	}
 }
 

@@ -1,9 +1,9 @@
 package actors
 
 import (
+	"cmp"
 	"context"
 	"io"
-	"strings"
 
 	"godwit/actors/internal/places"
 	"godwit/actors/internal/sets"
@@ -127,8 +127,9 @@ func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	if cr.findResult(ctx, t, there) {
 		return nil
 	}
+	path, _ := locator.FilePath(spec.Destination)
 	return &errcode.Error{
 		Code: errcode.DestExists, Op: "create transfer", Subject: spec.Destination, Field: "destination.url",
-		Message: strings.TrimPrefix(locator.Literal(spec.Destination), "file://") + " already exists",
+		Message: cmp.Or(path, spec.Destination) + " already exists",
 	}
 }

@@ -29,20 +29,21 @@ func Failure(err error) (*connect.Error, int) {
 	default:
 		known = errcode.Errorf(errcode.Internal, "internal error; see the node's log")
 	}
-	out := connect.NewError(connectCode(known.Code), errors.New(withSubject(known)))
+	// Clients that do not decode the details read the code from the start of the message.
+	out := connect.NewError(connectCode(known.Code), errors.New(string(known.Code)+": "+withSubject(known)))
 	if detail, detailErr := connect.NewErrorDetail(translate.ErrorMessage(known)); detailErr == nil {
 		out.AddDetail(detail)
 	}
 	return out, known.Code.Info().HTTP
 }
 
-// withSubject returns the text of an error after the field or the object that it concerns, unless the
+// withSubject returns the message of an error after the field or the object that it concerns, unless the
 // message names that.
 func withSubject(e *errcode.Error) string {
-	if subject := cmp.Or(e.Field, namespace.Plain(e.Subject)); !strings.Contains(e.Text(), subject) {
-		return subject + ": " + e.Text()
+	if subject := cmp.Or(e.Field, namespace.Plain(e.Subject)); !strings.Contains(e.Message, subject) {
+		return subject + ": " + e.Message
 	}
-	return e.Text()
+	return e.Message
 }
 
 // connectCode is the Connect code for a stable code, by its HTTP status.
