@@ -96,6 +96,9 @@ type ftpSession struct {
 	listener net.Listener
 	data     net.Conn
 	offset   int64
+	// stores: the server takes uploads. renamed is the argument of RNFR.
+	stores  bool
+	renamed string
 }
 
 func (f *ftpSession) reply(format string, args ...any) { _ = f.control.PrintfLine(format, args...) }
@@ -142,6 +145,8 @@ func (f *ftpSession) obey(command, argument string) {
 		f.reply("350 restarting")
 	case s == nil:
 		f.reply("550 no such file")
+	case f.stores:
+		f.store(s, command, argument)
 	case command == "SIZE" && s.SizeLie != absent:
 		f.reply("213 %d", s.reportedSize(len(s.versions[s.current()])))
 	case command == "MDTM" && s.TimeLie != absent:

@@ -81,7 +81,7 @@ func TestProperty(t *testing.T) {
 	if *caseCount > 0 {
 		cases = *caseCount
 	}
-	for _, p := range []subject{httpDown, httpUp, s3Down, s3Up, sftpDown, sftpUp, ftpDown} {
+	for _, p := range []subject{httpDown, httpUp, s3Down, s3Up, sftpDown, sftpUp, ftpDown, ftpUp} {
 		t.Run(p.name, func(t *testing.T) { p.run(t, cases) })
 	}
 }
