@@ -103,7 +103,7 @@ const (
 	Unchanged
 	Deleted
 	Skipped
-	// Vanished: the source was listed and then missing.
+	// Vanished: the source was listed, by its server or in Filter.Files, and then missing.
 	Vanished
 	Failed
 	outcomes

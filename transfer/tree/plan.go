@@ -113,7 +113,7 @@ func (p *planner) err() error {
 	return p.index.err
 }
 
-// nextPath returns the least path of the three streams.
+// nextPath returns the least path of the three streams and of the filter's list.
 func (p *planner) nextPath() (path string, found bool) {
 	if len(p.index.rest) > 0 {
 		path, found = p.index.rest[0].Path, true
@@ -122,6 +122,14 @@ func (p *planner) nextPath() (path string, found bool) {
 		if f != nil && (!found || f.Path < path) {
 			path, found = f.Path, true
 		}
+	}
+	files := p.rules.Filter.Files
+	next, decided := slices.BinarySearch(files, p.at.After)
+	if decided {
+		next++
+	}
+	if next < len(files) && (!found || files[next] < path) {
+		path, found = files[next], true
 	}
 	return path, found
 }

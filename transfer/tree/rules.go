@@ -78,7 +78,9 @@ func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (
 	case !r.Filter.SelectsPath(path):
 		e.ignore()
 	case source == nil:
-		r.decideExtra(&e)
+		if r.decideExtra(&e); e.Outcome == Ignored && len(r.Filter.Files) > 0 {
+			e.repeat(Vanished) // the user has listed the path
+		}
 	default:
 		r.decide(&e, false)
 	}

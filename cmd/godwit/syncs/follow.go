@@ -41,7 +41,7 @@ func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) 
 	if m.GetProgress().GetFilesTotal() > 0 && !j.Quiet.Quiet {
 		j.App.Warn("resuming an unfinished run: changes to folders that it has already listed are copied by the next run")
 	}
-	return follower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args)}.finish(ctx, m)
+	return follower{Job: j, s: s, works: true, again: terminal.SameCommand(j.App.Args), listsFiles: len(want.GetFilter().GetFiles()) > 0}.finish(ctx, m)
 }
 
 // follower follows one run.
@@ -52,6 +52,8 @@ type follower struct {
 	works bool
 	// again is the command that resumes the run; "" for sync resume.
 	again string
+	// listsFiles: the command has selected the files by a list.
+	listsFiles bool
 }
 
 // finish waits for the end of the run of m, and prints the result.
@@ -71,6 +73,10 @@ func (f follower) finish(ctx context.Context, m *pb.Sync) error {
 	}
 	if last.GetIndexLost() {
 		f.App.Warn("a part of the index was missing or damaged, so those files were compared as in a first run")
+	}
+	if n := last.GetCounts().GetVanished(); n > 0 && f.listsFiles {
+		f.App.Warn(fmt.Sprintf("%d of the paths in --files-from are missing at the source, or are folders; to list them: %s",
+			n, f.command("report", m.GetName(), "--only", "vanished")))
 	}
 	if f.App.Format == cli.Table {
 		if last.GetDryRun() && !client.SyncActive(last) && last.GetError() == nil && !f.Quiet.Quiet {
