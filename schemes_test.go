@@ -31,6 +31,7 @@ var notPlaces = map[string]string{
 	"internal/manifest/entry.go isHostPath":          "the heading of a column, such as fastq_ftp",
 	"node/otlp/environment.go fromEnvironment":       "the collector of traces",
 	"storage/backend/ftp/lines.go parseMLSD":         "the type of an entry",
+	"storage/backend/ftp/reply.go readReply":         "the version in a status line",
 	"storage/backend/hf/list.go info":                "the type of an entry",
 	"storage/backend/web/autoindex/json.go info":     "the type of an entry",
 	"storage/s3/client.go newCore":                   "the address of an S3 server",

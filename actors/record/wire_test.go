@@ -30,6 +30,7 @@ func TestCommandsTravel(t *testing.T) {
 		transfer.Purge{},
 		transfer.Cancel{By: "me", Reason: "enough"},
 		transfer.Update{RateLimit: &rate, Priority: &low},
+		transfer.Update{RateSchedule: "08:00,1M"},
 		transfer.Update{Source: &source},
 		transfer.Update{Headers: &all, AppendHeaders: all},
 		transfer.Update{Headers: &[]remote.Header{}},
