@@ -19,6 +19,11 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
+// unusedFeatures start extra processes, for the browser's own toolbar and for each navigation.
+// Versions that do not know a name ignore it.
+const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
+	"PreloadTopChromeWebUI,SpareRendererForSitePerProcess,BackForwardCache,ProactivelySwapBrowsingInstance"
+
 // browser is shared by all tests.
 var browser chromium
 
@@ -49,7 +54,8 @@ func (b *chromium) start(t *testing.T) {
 		webtest.Missing(t, err)
 	}
 	b.once.Do(func() {
-		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(patience))
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.NoSandbox, chromedp.WSURLReadTimeout(patience),
+			chromedp.DisableGPU, chromedp.Flag("disable-features", unusedFeatures), chromedp.Flag("disable-site-isolation-trials", true))
 		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
 		ctx, closeTab := chromedp.NewContext(allocator)
 		b.ctx, b.stop = ctx, func() { closeTab(); stop() }

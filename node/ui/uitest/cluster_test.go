@@ -40,14 +40,17 @@ func TestOwnerIsKilled(t *testing.T) {
 	p.until(bothHaveShards)
 	p.rowShows("n2", "0 of 32 slots in use")
 	var id string
-	for n := 0; id == ""; n++ { // the ID decides which node has a transfer
+	for n := 0; ; n++ { // the ID decides which node has a transfer
 		if n == 20 {
 			t.Fatal("the second node has none of 20 downloads")
 		}
 		name := fmt.Sprintf("file-%02d", n)
 		if nodes[0].download(t, name, origin.URL("/"+name), name).GetOwner().GetNode() == "n2" {
 			id = name
+			break
 		}
+		_, err := nodes[0].Cancel(t.Context(), name, "") // the cluster would balance more downloads
+		check(t, err)
 	}
 	p.rowShows("n2", "1 of 32 slots in use")
 	p.goTo("#/transfers?search=" + id)

@@ -121,6 +121,12 @@ func TestFindTransfers(t *testing.T) {
 		t.Errorf("the focus has moved from the search field to %q", got)
 	}
 	p.until(`document.querySelector('.filters a').href.includes('search=TWO')`)
+	// The response to a search does not overwrite what the user has typed since.
+	p.do(evaluate(`document.activeElement.value = 'TWO.is'; location.hash = '#/transfers?search=TWO.'`))
+	p.until(`document.querySelector('.filters a').href.includes('search=TWO.')`)
+	if got := value[string](p, `document.activeElement.value`); got != "TWO.is" {
+		t.Errorf("the search field has %q", got)
+	}
 	p.press("Not started 3")
 	p.until(`location.hash.includes('search=TWO') && location.hash.includes('status=IDLE')`)
 }

@@ -150,7 +150,7 @@ func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	check(t, err)
 	p := visit(t, s, "#/transfers/"+id)
 	p.shows(".badge", "Running")
-	p.until(`document.querySelector('.reasons').innerText`)
+	p.until(`document.querySelectorAll('.reasons li').length > 1`) // the status, and the limit
 	p.press("Edit " + id)
 	p.shows("dialog", "pause the transfer first")
 	p.fill("limitRate", "500")

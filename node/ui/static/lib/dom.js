@@ -65,6 +65,7 @@ function update(node, w) {
 
 function set(node, name, value) {
   if (name === 'key') return;
+  if (name === 'value' && node === document.activeElement) return; // the user has typed more since
   if (name.startsWith('on')) node[name] = value;
   else if (properties.has(name)) node[name] = value ?? '';
   else if (value == null || value === false) node.removeAttribute(name);

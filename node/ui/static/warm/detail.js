@@ -17,7 +17,8 @@ export const title = (page) => page.id;
 export async function run(page) {
   page.set = await call('WarmService/GetWarmSet', { name: page.id }, page.signal);
   page.ready();
-  await page.sleep(page.set.running || !page.set.runTime ? activePollInterval : idlePollInterval);
+  const due = !page.set.runTime || new Date(page.set.nextRunTime) <= Date.now();
+  await page.sleep(page.set.running || due ? activePollInterval : idlePollInterval);
 }
 
 export function view(page) {
