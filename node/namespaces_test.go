@@ -125,6 +125,32 @@ func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 	}
 }
 
+func TestTransferCanBeRemovedAfterItsNamespaceLostThePlace(t *testing.T) {
+	p := newParity(t)
+	origin, lake := webtest.New(t, webtest.Options{Seed: 1, Size: 64 << 20}), newKeyedStore(t, nil)
+	turnOn(origin, "/f", parityPart)
+	ml := p.team("ml", "127.0.0.1/32")
+	ml.remote(s3Remote("lake", lake))
+	ml.create(ml.spec("file", origin.URL("/f")))
+	object := between("object", origin.URL("/f"), "lake:a")
+	object.NoShare, object.Connections = true, 1
+	ml.create(object)
+	ml.stored("file", 1)
+	p.eventually("an upload has begun", func() bool { return len(lake.Uploads()) > 0 })
+
+	must(p.c.UpdateNamespace(p.ctx, &pb.Namespace{Name: "ml"}, "roots", "egress_allow"))(p)
+	for _, id := range []string{"file", "object"} {
+		ml.status(id, pb.Transfer_PAUSED)
+		must(ml.c.Cancel(p.ctx, id, ""))(p)
+		if err := ml.c.Delete(p.ctx, id); err != nil {
+			t.Errorf("%s: %v", id, err)
+		}
+	}
+	if left := must(os.ReadDir(ml.root))(p); len(left) > 0 {
+		t.Errorf("the folder still has %v", left)
+	}
+}
+
 func TestNetworksOfANamespaceAreItsOwn(t *testing.T) {
 	p := newParity(t)
 	origin, receiver := webtest.New(t, webtest.Options{Seed: 1, Size: 1000}), newHook(t, accept)

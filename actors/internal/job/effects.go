@@ -276,7 +276,7 @@ func (t *job) begin(ctx actor.Context, e transfer.Begin) {
 	}
 	do := t.runWork
 	if t.state.Phase.Terminal() { // it is looked for, to be removed
-		do = t.cleanUp
+		do, store = t.cleanUp, t.cfg.Stores.ForRemoval(&t.state.Spec)
 	}
 	do(ctx, func(c context.Context) transfer.Event {
 		up, err := store.Begin(c, name, opts)

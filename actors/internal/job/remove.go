@@ -48,10 +48,10 @@ func (t *job) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 	if t.uploads() {
 		return t.discard(e)
 	}
-	store := t.store()
+	store := t.cfg.Stores.ForRemoval(&t.state.Spec)
 	return func(c context.Context) *errcode.Error {
 		err := store.Abort(c, storage.Upload(e.Upload))
-		if errors.Is(err, storage.ErrNotPermitted) {
+		if errors.Is(err, storage.ErrNotPermitted) || errors.Is(err, &errcode.Error{Code: errcode.Egress}) {
 			t.cfg.Logger.WarnContext(c, "an unfinished upload stays: its removal is not permitted", slog.String("transfer", t.ID), slog.Any("error", err))
 			return nil
 		}

@@ -8,6 +8,7 @@ import (
 	"godwit/storage/backend"
 	"godwit/storage/backend/upload"
 	"godwit/transfer/errcode"
+	"godwit/transfer/locator"
 	"godwit/transfer/remote"
 	"godwit/transfer/request"
 )
@@ -39,6 +40,17 @@ func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error)
 // where the transfer was created, whatever the current settings say.
 func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
 	return s.forTransfer(spec).partsAt(locationOf(spec, url))
+}
+
+// ForRemoval returns the store from which the unfinished result of a download is removed. A partial file
+// is removed even from a folder that the namespace may no longer use.
+func (s Stores) ForRemoval(spec *request.Spec) storage.ObjectStore {
+	if s.Scoped != nil && locator.SchemeOf(spec.Destination).IsLocal() {
+		if store := s.At(spec.Destination); store != nil {
+			return store
+		}
+	}
+	return s.Of(spec, spec.Destination)
 }
 
 // SourceStore returns the store for the source of a transfer, nil if there is none.
