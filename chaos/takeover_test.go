@@ -18,6 +18,7 @@ import (
 	"godwit/actors/record"
 	"godwit/chaos/nodes"
 	"godwit/client"
+	"godwit/node/secret"
 	recordpb "godwit/protos/godwit/record/v1"
 	pb "godwit/protos/godwit/v1"
 	"godwit/storage/backend/ftp/ftptest"
@@ -159,8 +160,12 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 			t.Fatalf("%v\n%s", err, c.Tails())
 		}
 	}
+	sealer, err := secret.LoadSealer(filepath.Join(filepath.Dir(victim.Log), "secrets.key"), "")
+	if err != nil {
+		t.Fatal(err)
+	}
 	// An upload resumes at its last checkpoint, and checkpoints are rare when the disk is busy.
-	for recordedOffset(t, state, ids["upload"]) < size/4 {
+	for recordedOffset(t, state, sealer, ids["upload"]) < size/4 {
 		if err := nodes.Idle(ctx, nodes.Glance); err != nil {
 			t.Fatalf("%v\n%s", err, c.Tails())
 		}
@@ -184,7 +189,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 }
 
 // recordedOffset returns the offset at which another node would resume an upload.
-func recordedOffset(t *testing.T, state *s3test.Fake, id string) int64 {
+func recordedOffset(t *testing.T, state *s3test.Fake, sealer *secret.Sealer, id string) int64 {
 	t.Helper()
 	envelope, err := record.OpenEnvelope(state.Objects()["state/cluster/"+record.TransferKey(id)])
 	if err != nil {
@@ -194,7 +199,15 @@ func recordedOffset(t *testing.T, state *s3test.Fake, id string) int64 {
 	if err := proto.Unmarshal(envelope.GetBody(), stored); err != nil {
 		t.Fatal(err)
 	}
-	return stored.GetSession().GetOffset()
+	plain, err := sealer.Open(record.TransferKey(id), stored.GetSealed())
+	if err != nil {
+		t.Fatal(err)
+	}
+	hidden := &recordpb.Secret{}
+	if err := proto.Unmarshal(plain, hidden); err != nil {
+		t.Fatal(err)
+	}
+	return hidden.GetSession().GetOffset()
 }
 
 // createOn starts a transfer into a folder, with an id that belongs to a node.
