@@ -33,7 +33,11 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 			d.Note(waits)
 		}
 		if n := next.GetProgress().GetRestarts(); n > restarts {
-			d.Note(progress.Name(next) + ": starting over, because the file has changed or the server does not support range requests")
+			cause := "the file has changed or the server does not support range requests"
+			if len(next.GetMirrors()) > 0 {
+				cause = "a mirror has the wrong content or does not support range requests"
+			}
+			d.Note(progress.Name(next) + ": starting over, because " + cause)
 			restarts = n
 		}
 		t = next
