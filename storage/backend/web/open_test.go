@@ -416,8 +416,8 @@ func TestTLSFailuresSayWhy(t *testing.T) {
 	}{
 		"expired":    {webtest.Options{TLS: true, Cert: webtest.CertExpired}, true, errcode.TLSVerify, "expired"},
 		"wrong host": {webtest.Options{TLS: true, Cert: webtest.CertWrongHost}, true, errcode.TLSVerify, "another host"},
-		"unknown":    {webtest.Options{TLS: true}, false, errcode.TLSVerify, "unknown authority"},
-		"no TLS":     {webtest.Options{}, true, errcode.TLSHandshake, "secure"},
+		"unknown":    {webtest.Options{TLS: true}, false, errcode.TLSVerify, "unknown CA"},
+		"no TLS":     {webtest.Options{}, true, errcode.TLSHandshake, "plain HTTP"},
 	} {
 		o := webtest.New(t, tc.opts)
 		c := newClient(t, o, func(c *network.Config) {
