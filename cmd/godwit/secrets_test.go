@@ -122,7 +122,7 @@ type secretRun struct {
 }
 
 func newSecretRun(t *testing.T, world *secretWorld, format string) *secretRun {
-	ctx, cancel := context.WithTimeout(t.Context(), scriptTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*scriptTimeout) // for hundreds of commands
 	t.Cleanup(cancel)
 	return &secretRun{T: t, world: world, ctx: ctx, format: format, in: t.TempDir(), out: t.TempDir(), data: t.TempDir(), root: newRoot(&cli.App{})}
 }
