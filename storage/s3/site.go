@@ -58,19 +58,21 @@ func (s *Objects) At(site string) storage.ObjectStore {
 
 // Unusable returns a store whose requests all fail because of err, an error in the settings.
 func Unusable(pool *storage.BufferPool, err error) *Objects {
-	return failing(pool, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
+	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
 }
 
-// Failing returns a store like s whose requests all fail with err.
-func (s *Objects) Failing(err error) *Objects { return failing(s.pool, err) }
+// Failing returns a store whose requests all fail with err. It has the site of s, because a transfer
+// records that site and may then use it with other credentials.
+func (s *Objects) Failing(err error) *Objects {
+	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
+}
 
-func failing(pool *storage.BufferPool, err error) *Objects {
-	objects, openErr := OpenObjects(Config{
-		Pool: pool, Keys: Keys{ID: "none", Secret: "none"},
-		unusable: &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err},
-	})
+func failing(cfg Config, err error) *Objects {
+	cfg.Keys = Keys{ID: "none", Secret: "none"}
+	cfg.unusable = &storage.Error{Op: "open", Name: "s3 store", Kind: storage.ErrInvalid, Err: err}
+	objects, openErr := OpenObjects(cfg)
 	if openErr != nil {
-		panic(openErr) // a bug of this package: nothing of it comes from outside
+		panic(openErr) // the settings are the defaults, or those of an open store
 	}
 	return objects
 }
