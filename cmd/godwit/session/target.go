@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -63,6 +64,19 @@ func (t *Target) checkNamespace(a *cli.App) error {
 		}
 	case t.namespace != variable:
 		return failure.Usagef("-n is short for --namespace, and only servers have namespaces; add --server, or omit -n")
+	}
+	return nil
+}
+
+// Flags returns the flags with which a suggested command reaches the same records.
+func (t *Target) Flags() []string {
+	switch {
+	case len(t.Servers) > 0 && t.namespace != "":
+		return []string{"--server", strings.Join(t.Servers, ","), "-n", t.namespace}
+	case len(t.Servers) > 0:
+		return []string{"--server", strings.Join(t.Servers, ",")}
+	case t.DataDir != "":
+		return []string{"--data-dir", t.DataDir}
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -98,7 +97,7 @@ func (c *waitCommand) printNextSteps(s *session.Session, id string, err error) {
 	if s.Embedded() || !cli.StoppedWaiting(err) || c.quiet.Quiet || c.a.Format == cli.JSON {
 		return
 	}
-	again := terminal.QuoteAll([]string{"godwit", "completion", "wait", id, "--server", strings.Join(s.Servers, ",")})
+	again := terminal.QuoteAll(append([]string{"godwit", "completion", "wait", id}, c.target.Flags()...))
 	fmt.Fprintf(c.a.Stderr, "The group continues. To wait for it: %s\n", again)
 }
 

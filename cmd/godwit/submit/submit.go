@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -162,12 +161,7 @@ func (j *Job) printAnswerHint(w io.Writer, t *pb.Transfer) {
 
 // command returns a godwit transfer command with the server or data folder of this command.
 func (j *Job) command(verb, id string) []string {
-	words := []string{"godwit", "transfer", verb, id}
-	if len(j.Target.Servers) > 0 {
-		words = append(words, "--server", strings.Join(j.Target.Servers, ","))
-	} else if j.Target.DataDir != "" {
-		words = append(words, "--data-dir", j.Target.DataDir)
-	}
+	words := append([]string{"godwit", "transfer", verb, id}, j.Target.Flags()...)
 	return slices.DeleteFunc(words, func(word string) bool { return word == "" })
 }
 

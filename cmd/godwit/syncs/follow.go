@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
+	"slices"
 	"time"
 
 	"godwit/client"
@@ -178,15 +178,9 @@ func (f follower) resumeCommand(name string) string {
 
 func (f follower) command(words ...string) string { return Command(&f.Target, words...) }
 
-// Command returns a godwit sync command line with the server or data folder of a target.
+// Command returns a godwit sync command line for the records of a target.
 func Command(t *session.Target, words ...string) string {
-	words = append([]string{"godwit", "sync"}, words...)
-	if len(t.Servers) > 0 {
-		words = append(words, "--server", strings.Join(t.Servers, ","))
-	} else if t.DataDir != "" {
-		words = append(words, "--data-dir", t.DataDir)
-	}
-	return terminal.QuoteAll(words)
+	return terminal.QuoteAll(slices.Concat([]string{"godwit", "sync"}, words, t.Flags()))
 }
 
 // outcome returns the error for a run that has not completed.
