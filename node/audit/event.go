@@ -148,6 +148,10 @@ func (l *line) describe(m proto.Message) {
 		l.describe(m.GetWarmSet())
 	case interface{ GetRemote() *pb.Remote }:
 		l.describe(m.GetRemote())
+	case *pb.Sync:
+		l.describe(m.GetTemplate())
+	case *pb.WarmSet:
+		l.describe(m.GetDownload())
 	case *pb.CreateTransfersResponse:
 		for _, result := range m.GetResults() {
 			l.addTargets(result.GetTransfer().GetId())

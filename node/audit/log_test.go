@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
+	pb "godwit/protos/godwit/v1"
 	"godwit/transfer/errcode"
 )
 
@@ -57,6 +60,21 @@ func TestAReadThatIsCutOffRemainsARead(t *testing.T) {
 		e.Fail(errcode.Errorf(errcode.AuthExpired, "revoked"))
 		if got := e.finish(); got.Kind != want || got.Result != "auth.expired" {
 			t.Errorf("%q became %+v", kind, got)
+		}
+	}
+}
+
+func TestSyncsAndWarmSetsAreLoggedWithTheirPlaces(t *testing.T) {
+	places := &pb.Transfer{Source: &pb.Endpoint{Url: "https://bob:secret@files.test/a/?key=secret"}, Destination: &pb.Endpoint{Url: "file:///srv/a/"}}
+	for _, request := range []proto.Message{
+		&pb.CreateSyncRequest{Sync: &pb.Sync{Template: places}},
+		&pb.CreateWarmSetRequest{WarmSet: &pb.WarmSet{Download: places}},
+	} {
+		e := &Event{}
+		e.Describe(request)
+		got := e.finish().Details
+		if !strings.Contains(got["source"], "files.test/a/") || strings.Contains(got["source"], "secret") || got["destination"] != "file:///srv/a/" {
+			t.Errorf("%T has the details %q", request, got)
 		}
 	}
 }
