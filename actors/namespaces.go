@@ -7,21 +7,47 @@ import (
 	"godwit/internal/caller"
 )
 
-// HasRecords reports whether a namespace has any transfer, even an ended one, or any group, task, sync,
-// warm set or remote.
-func (s *System) HasRecords(ctx context.Context, ns string) (bool, error) {
+// Owned returns the kinds of records that a namespace has, such as "transfers". Ended records count.
+func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error) {
 	ctx = caller.WithNamespace(ctx, ns)
-	if page, err := s.List(ctx, Query{Namespace: ns, Brief: true, Limit: 1}); err != nil || len(page.Transfers) > 0 {
-		return err == nil, err
-	}
-	for _, kind := range []record.Kind{record.KindCompletion, record.KindGroup, record.KindTask, record.KindSync} {
-		if ids, _, err := s.Entities(ctx, kind, "", 1); err != nil || len(ids) > 0 {
-			return err == nil, err
+	entities := func(kind record.Kind) func() (int, error) {
+		return func() (int, error) {
+			ids, _, err := s.Entities(ctx, kind, "", 1)
+			return len(ids), err
 		}
 	}
-	names, err := s.records.WarmSets(ctx, ns, "", 1)
-	if err == nil && len(names) == 0 {
-		names, err = s.records.Remotes(ctx, ns, "", 1)
+	named := func(list func(ctx context.Context, ns, after string, limit int) ([]string, error)) func() (int, error) {
+		return func() (int, error) {
+			names, err := list(ctx, ns, "", 1)
+			return len(names), err
+		}
 	}
-	return len(names) > 0, err
+	transfers := func() (int, error) {
+		page, err := s.List(ctx, Query{Namespace: ns, Brief: true, Limit: 1})
+		if err != nil {
+			return 0, err
+		}
+		return len(page.Transfers), nil
+	}
+	for _, kind := range []struct {
+		name  string
+		count func() (int, error)
+	}{
+		{"syncs", entities(record.KindSync)},
+		{"warm sets", named(s.records.WarmSets)},
+		{"transfers", transfers},
+		{"transfer groups", entities(record.KindGroup)},
+		{"completion groups", entities(record.KindCompletion)},
+		{"tasks", entities(record.KindTask)},
+		{"remotes", named(s.records.Remotes)},
+	} {
+		n, err := kind.count()
+		if err != nil {
+			return nil, err
+		}
+		if n > 0 {
+			kinds = append(kinds, kind.name)
+		}
+	}
+	return kinds, nil
 }

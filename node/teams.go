@@ -32,7 +32,7 @@ func (n *Node) openTeams() (err error) {
 		return err
 	}
 	cfg := teamsConfig(n.cfg, n.issuers)
-	cfg.HasRecords = func(ctx context.Context, ns string) (bool, error) { return n.engine.HasRecords(ctx, ns) }
+	cfg.Owned = func(ctx context.Context, ns string) ([]string, error) { return n.engine.Owned(ctx, ns) }
 	cfg.Changed = n.links.Recheck
 	cfg.Announce = func(ctx context.Context) error { return n.member.announceTeams(ctx) }
 	n.teams = teams.New(cfg)

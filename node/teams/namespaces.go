@@ -167,11 +167,11 @@ func (r *Registry) DeleteNamespace(ctx context.Context, name string) error {
 	if name == namespace.Default {
 		return errcode.Invalid(errcode.NamespaceInvalid, "name", "namespace default cannot be removed")
 	}
-	switch used, err := r.cfg.HasRecords(ctx, name); {
+	switch kinds, err := r.cfg.Owned(ctx, name); {
 	case err != nil:
 		return err
-	case used:
-		return errcode.Errorf(errcode.NamespaceInUse, "namespace %s still has transfers, syncs, groups, tasks, warm sets or remotes", name)
+	case len(kinds) > 0:
+		return errcode.Errorf(errcode.NamespaceInUse, "namespace %s still has %s", name, strings.Join(kinds, ", "))
 	}
 	return r.change(ctx, func(m *recordpb.Teams) error {
 		if _, err := findNamespace(m, name); err != nil {

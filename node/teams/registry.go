@@ -46,8 +46,8 @@ type Config struct {
 	Roots []string
 	// HasCommand and HasIssuer report whether the node's configuration has a name.
 	HasCommand, HasIssuer func(name string) bool
-	// HasRecords reports whether a namespace owns anything besides tokens and bindings.
-	HasRecords func(ctx context.Context, ns string) (bool, error)
+	// Owned returns the kinds of records that a namespace has besides tokens and bindings.
+	Owned func(ctx context.Context, ns string) ([]string, error)
 	// Announce makes all other nodes call [Registry.Reload]. It fails if a node does not confirm.
 	Announce func(context.Context) error
 	// Changed is called after the settings of namespaces have changed. It may be nil, and must not block.

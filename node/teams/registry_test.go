@@ -29,8 +29,10 @@ func open(t *testing.T, records storage.RecordStore, roots ...string) *Registry 
 	r := New(Config{
 		Roots: roots, Logger: slog.New(slog.DiscardHandler),
 		HasCommand: func(name string) bool { return name == "scan" }, HasIssuer: func(name string) bool { return name == "k8s" },
-		HasRecords: func(_ context.Context, ns string) (bool, error) { return ns == "busy", nil },
-		Announce:   func(context.Context) error { return nil },
+		Owned: func(_ context.Context, ns string) ([]string, error) {
+			return map[string][]string{"busy": {"syncs"}}[ns], nil
+		},
+		Announce: func(context.Context) error { return nil },
 	})
 	t.Cleanup(r.Close)
 	if err := r.Open(t.Context(), &record.Store{Records: records, Meter: noMeter{}}); err != nil {
