@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"context"
 	"iter"
 
@@ -59,7 +60,7 @@ func (s Syncs) check(ctx context.Context, spec *tree.Spec) error {
 		return err
 	}
 	if err := access.Check(&file); err != nil {
-		return err
+		return cmp.Or(access.Check(&spec.Template), err) // name the folder instead of the example
 	}
 	if err := access.CheckTask(spec.Task); err != nil {
 		return err

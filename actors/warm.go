@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -57,6 +58,7 @@ func (s *System) admitWarmSet(ctx context.Context, spec *warm.Spec) error {
 	example := spec.Download
 	example.Destination += "x"
 	if e := s.cfg.accessOf(spec.Name).Check(&example); e != nil {
+		e = cmp.Or(s.cfg.accessOf(spec.Name).Check(&spec.Download), e) // name the folder instead of the example
 		e.Field = "download." + e.Field
 		return e
 	}

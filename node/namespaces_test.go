@@ -108,6 +108,44 @@ func TestSyncAboveTheRootOfANamespaceLeavesItAlone(t *testing.T) {
 	}
 }
 
+func TestSyncKeepsItsCopyOfAFolderThatANamespaceGets(t *testing.T) {
+	backup := t.TempDir()
+	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, backup) })
+	p.local("own", "content")
+	if err := errors.Join(os.Mkdir(p.file("of-ml"), 0o700), os.WriteFile(p.file("of-ml/a"), []byte("content"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	modes := []pb.Sync_Delete{pb.Sync_OWN, pb.Sync_ALL}
+	run := func(number int32) {
+		for _, mode := range modes {
+			s := &pb.Sync{Name: mode.String(), Template: between("", "file://"+p.root, "file://"+backup+"/"+mode.String()), Delete: mode}
+			must(p.c.CreateSync(p.ctx, &pb.CreateSyncRequest{Sync: s, Run: true}))(p)
+			for now, err := range p.c.WatchSync(p.ctx, s.GetName(), number) {
+				s = must(now, err)(p)
+			}
+			if s.GetStatus() != pb.Sync_COMPLETED {
+				t.Errorf("run %d has ended as %v", number, s)
+			}
+			p.wantContent(filepath.Join(backup, mode.String(), "of-ml/a"), "content")
+		}
+	}
+	run(1)
+	p.team("ml")
+	run(2)
+}
+
+func TestRefusalsNameTheFolderThatWasGiven(t *testing.T) {
+	p := newParity(t)
+	ml, folder := p.team("ml"), p.file("other")+"/"
+	_, ofSync := ml.c.CreateSync(p.ctx, &pb.CreateSyncRequest{Sync: &pb.Sync{Template: between("", "file://"+ml.root, "file://"+folder)}})
+	_, ofRemote := ml.c.CreateRemote(p.ctx, &pb.Remote{Name: "other", Url: "file://" + folder})
+	for _, err := range []error{ofSync, ofRemote} {
+		if err == nil || !strings.Contains(err.Error(), folder+" is outside") {
+			t.Errorf("the refusal of %s is %v", folder, err)
+		}
+	}
+}
+
 func TestTransferWaitsWhileItsNamespaceDoesNotAllowIt(t *testing.T) {
 	p := newParity(t)
 	ml := p.team("ml")
@@ -198,9 +236,8 @@ func TestS3IdentityOfTheNodeBelongsToTheDefaultNamespace(t *testing.T) {
 	ml.refuses(between("down", "s3://data/a", "file://"+ml.file("b")), "field.unsupported")
 	_, err := ml.c.CreateRemote(p.ctx, &pb.Remote{Name: "lake", Url: "s3://data/"})
 	ml.refused(err, "field.unsupported")
-	if _, err := ml.entries("s3://data/"); err == nil {
-		t.Error("the namespace has listed a bucket without a remote")
-	}
+	_, err = ml.entries("s3://data/")
+	ml.refused(err, "field.unsupported")
 	ml.remote(&pb.Remote{Name: "lake", Url: "s3://data/", Secret: accessKey("ml")})
 	ml.copies(between("up", source, "lake:a"))
 	server.wantKeys(t, "ml")

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 
 	"godwit/internal/network"
@@ -20,7 +21,9 @@ func (r Rules) CheckRemote(m *remote.Remote) *errcode.Error {
 	case !locator.SchemeOf(m.Root).IsStore():
 		e = r.checkFar("url", m.Root)
 	case m.Root != locator.ObjectURL(""):
-		e = r.checkNear(locator.BelowURL(m.Root, "file"), "url")
+		if e = r.checkNear(locator.BelowURL(m.Root, "file"), "url"); e != nil {
+			e = cmp.Or(r.checkNear(m.Root, "url"), e) // name the folder instead of the example
+		}
 	}
 	if e == nil {
 		e = network.Check(remote.Network{Authorities: m.Authorities})

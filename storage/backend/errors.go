@@ -20,8 +20,8 @@ func StoreError(err error) *errcode.Error {
 		}
 		return &errcode.Error{Code: errcode.Internal, Err: err, Message: "an unexpected failure: " + err.Error()}
 	}
-	if refusal := (*errcode.Error)(nil); se.Kind == storage.ErrDenied && errors.As(se.Err, &refusal) {
-		return refusal // of a remote or of the egress rules
+	if refusal, ok := errors.AsType[*errcode.Error](se.Err); ok && (se.Kind == storage.ErrDenied || se.Kind == storage.ErrInvalid) {
+		return refusal // of a remote, an account or the egress rules
 	}
 	e.Op, e.Subject = se.Op, se.Name
 	e.Message = storeMessage(se)

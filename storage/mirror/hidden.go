@@ -20,6 +20,10 @@ func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 	return nil
 }
 
+// HidesSource reports whether [Mirror.ListSource] omits a path because it belongs to the node or to
+// another namespace.
+func (m *Mirror) HidesSource(path string) bool { return m.source.hiddenPart(path) != "" }
+
 // guardWrites replaces the files of the source that would be written among the node's own files by
 // a gap.
 func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {

@@ -57,13 +57,16 @@ type Input struct {
 	From  Cursor
 	// Due reports that the current page should end now, because the listings are slow. It may be nil.
 	Due func() bool
+	// Hidden reports that the listing of the source omits a path even if the source has it. Such a path
+	// is never deleted. Hidden may be nil.
+	Hidden func(path string) bool
 }
 
 // Plan yields the pages of a run, at least one. An error of the index, or more than MaxPaths paths,
 // ends the plan with an error.
 func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 	return func(yield func(*Page, error) bool) {
-		p := &planner{rules: rules, at: in.From, page: &Page{}}
+		p := &planner{rules: rules, hidden: in.Hidden, at: in.From, page: &Page{}}
 		p.at.Files = slices.Clone(p.at.Files)
 		p.source = newListing(in.Source, in.From.After, p.gapAt(false))
 		defer p.source.stop()
@@ -91,6 +94,7 @@ func Plan(rules *Rules, in Input) iter.Seq2[*Page, error] {
 
 type planner struct {
 	rules               *Rules
+	hidden              func(path string) bool
 	source, destination *listing
 	index               *index
 	at                  Cursor
@@ -156,6 +160,10 @@ func (p *planner) step(path string) bool {
 		return endsOldPage
 	}
 	e, keep := p.rules.Decide(path, source, destination, last)
+	if e.Action == Delete && p.hidden != nil && p.hidden(path) {
+		e.ignore()
+		e.Action, keep = NoAction, e.Synced != nil
+	}
 	if source != nil && p.rules.Folders && e.Outcome != Ignored && e.Outcome != Skipped && e.Outcome != Failed {
 		if file := p.fileAbove(path); file != "" {
 			e.Run = p.rules.Run

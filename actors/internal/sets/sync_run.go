@@ -203,7 +203,7 @@ func (p *planner) plan(ctx context.Context) *errcode.Error {
 	}
 	p.lastCut = time.Now()
 	for page, err := range tree.Plan(rules, tree.Input{
-		Source: m.ListSource(ctx, after), Destination: m.ListDestination(ctx, after),
+		Source: m.ListSource(ctx, after), Destination: m.ListDestination(ctx, after), Hidden: m.HidesSource,
 		Index: p.pages.Index(ctx, p.state.Index, after, lost), From: p.run.Cursor, Due: p.due,
 	}) {
 		if ctx.Err() != nil { // the listings have ended early
