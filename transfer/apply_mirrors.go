@@ -3,6 +3,7 @@ package transfer
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"godwit/transfer/errcode"
@@ -84,6 +85,8 @@ func (m *machine) leavesFirstSource() bool {
 }
 
 // withDroppedSources adds to the error of a failed download that other sources had the wrong content.
+// If the remaining sources have failed, the download ends with a checksum mismatch, as it does without
+// mirrors.
 func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
 	first := slices.IndexFunc(m.Fallbacks, isDrop)
 	if first < 0 || err == nil {
@@ -91,5 +94,14 @@ func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
 	}
 	told := *err
 	told.Message += fmt.Sprintf(" (%d of the %d sources had been dropped for wrong content)", m.sourceCount()-m.usableSources(), m.sourceCount())
+	if m.Spec.HasChecksum() && concernsSource(err.Code) {
+		told.Code, told.Status = errcode.Mismatch, 0
+	}
 	return &told
+}
+
+// concernsSource reports whether an error code describes a source, or the network path to a source.
+func concernsSource(code errcode.Code) bool {
+	area, _, _ := strings.Cut(string(code), ".")
+	return slices.Contains([]string{"source", "size", "http", "redirect", "net", "dns", "tls", "login", "ssh", "proxy"}, area)
 }

@@ -59,8 +59,8 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 		{"down down down down good", []int{0, 1, 2, 3, 4}, ""},
 		{"damaged", []int{0}, errcode.Mismatch},
 		{"damaged damaged", []int{0, 1}, errcode.Mismatch},
-		{"missing damaged", []int{0, 1, 0}, errcode.SourceMissing},
-		{"damaged down", []int{0, 1, 1, 1}, errcode.Reset},
+		{"missing damaged", []int{0, 1, 0}, errcode.Mismatch},
+		{"damaged down", []int{0, 1, 1, 1}, errcode.Mismatch},
 	} {
 		sources := strings.Fields(tt.sources)
 		s := &State{
