@@ -46,7 +46,7 @@ const (
 	kindTouch   = "touch"
 	kindLead    = "lead"
 	// kindCreateWithAccount is refused by earlier versions, which would drop the account and use
-	// their own server and credentials, or drop a rate schedule.
+	// their own server and credentials, or drop a rate schedule or IgnoreSize.
 	kindCreateWithAccount = "create-with-account"
 )
 

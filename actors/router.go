@@ -253,7 +253,7 @@ func (rt *router) remote(ctx context.Context, to Member, msg message.ForTransfer
 	switch msg := msg.(type) {
 	case *message.Create:
 		call, kind := &clusterpb.CreateCall{Replace: msg.Replace}, kindCreate
-		if msg.State.Spec.HasAccount() || msg.State.Spec.RateSchedule != "" || msg.State.Spec.TotalRate != "" {
+		if spec := &msg.State.Spec; spec.HasAccount() || spec.RateSchedule != "" || spec.TotalRate != "" || spec.IgnoreSize {
 			kind = kindCreateWithAccount
 		}
 		if call.Transfer, err = record.EncodeNew(&msg.State, rt.cfg.Sealer); err == nil {
