@@ -212,8 +212,8 @@ func badBodies() []badInput {
 	rows := []badInput{
 		{name: "mirror", fields: `"mirrors":[{"url":"gopher://127.0.0.1:9/` + canary + `"}]`, args: []string{"--mirror", "gopher://127.0.0.1:9/" + canary}, code: "url.scheme"},
 		{
-			name: "17 mirrors", fields: `"mirrors":[` + strings.TrimSuffix(strings.Repeat(`{"url":"http://127.0.0.1:9/"},`, 17), ",") + `]`,
-			args: slices.Repeat([]string{"--mirror", "http://127.0.0.1:9/"}, 17), code: "url.invalid",
+			name: "256 mirrors", fields: `"mirrors":[` + strings.TrimSuffix(strings.Repeat(`{"url":"http://127.0.0.1:9/"},`, 256), ",") + `]`,
+			args: slices.Repeat([]string{"--mirror", "http://127.0.0.1:9/"}, 256), code: "url.invalid",
 		},
 		{name: "method", fields: `"method":"HEAD"`, args: []string{"-X", "HEAD"}, code: "method.invalid"},
 		{name: "method with a line end", fields: `"method":"GET\r\nX:y"`, args: []string{"-X", "GET\r\nX:y"}, code: "method.invalid"},
