@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"godwit/cmd/godwit/failure"
 	"godwit/client"
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/cli"
+	"godwit/cmd/godwit/failure"
 	"godwit/cmd/godwit/progress"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
