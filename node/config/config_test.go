@@ -105,8 +105,8 @@ func TestConfigKeysAreTheServeFlags(t *testing.T) {
 		"name", "data-dir", "api-addr", "remote-addr", "gossip-addr", "advertise", "join",
 		"state-store", "slots", "memory-budget", "file-root", "egress-allow", "api-token-file",
 		"tls-cert", "tls-key", "tls-ca", "gossip-key-file", "secrets-key-file", "insecure",
-		"gossip-probe-interval", "gossip-probe-timeout", "gossip-suspicion", "retention", "proxy", "no-proxy", "known-hosts", "log-level", "no-ui", "limit-rate", "min-free-disk", "min-free-memory",
-		"commands", "channels", "links", // no flags
+		"gossip-probe-interval", "gossip-probe-timeout", "gossip-suspicion", "retention", "proxy", "no-proxy", "known-hosts", "log-level", "no-ui", "limit-rate", "min-free-disk", "min-free-memory", "audit-log",
+		"commands", "channels", "links", "issuers", // no flags
 	}
 	got := configFields(reflect.ValueOf(&Config{}).Elem())
 	if len(got) != len(want) {
