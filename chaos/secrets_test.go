@@ -28,7 +28,7 @@ func TestSecrets(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})
 	mirror := webtest.New(t, webtest.Options{Size: contentSize, Seed: 11})
 	o.Redirect("/moved", 302, mirror.URL("/f?sig="+placed("location")))
-	o.Redirect("/nowhere", 302, "ftp://127.0.0.1:9/?sig="+placed("badlocation"))
+	o.Redirect("/nowhere", 302, "gopher://127.0.0.1:9/?sig="+placed("badlocation"))
 	fake := s3test.NewFake(t)
 	token := h.secretFile("token", strings.Repeat(placed("token"), 2))
 	s := serve(t, []string{
