@@ -16,6 +16,7 @@ import (
 // TestKillPutToS3 kills the command that sends a file to a bucket when a share of the
 // parts has arrived, and runs it again: only parts in flight are sent twice.
 func TestKillPutToS3(t *testing.T) {
+	long(t)
 	const parts, partSize, inFlight = 20, 5 * mib, 64 / 5
 	content := webtest.Content{Seed: 3, Generation: 1, Size: parts * partSize}
 	for i, percent := range []int{95, 50, 5} {

@@ -195,6 +195,7 @@ func TestKillGetToFile(t *testing.T) {
 }
 
 func TestKillGetToS3(t *testing.T) {
+	long(t)
 	t.Parallel()
 	fake := s3test.NewFake(t)
 	k := newKilled(t, size*3/2, "s3://results/big", "AWS_ACCESS_KEY_ID=k", "AWS_SECRET_ACCESS_KEY=s", "AWS_ENDPOINT_URL="+fake.Endpoint)
@@ -245,6 +246,7 @@ func (k *killed) toS3() {
 // TestKillAndChange changes the content at the moment of the kill: same length,
 // new ETag. The result must be the new content, whole.
 func TestKillAndChange(t *testing.T) {
+	long(t)
 	t.Parallel()
 	dest := filepath.Join(t.TempDir(), "big")
 	k := newKilled(t, size, dest)

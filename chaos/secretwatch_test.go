@@ -14,6 +14,7 @@ import (
 // before they start, over a failure, a redirect and a pause, to their ends. They
 // are slow enough for lines of progress in between.
 func TestSecretsOfWatches(t *testing.T) {
+	long(t)
 	t.Parallel()
 	h := newHaystack(t)
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 19, Behavior: webtest.Behavior{

@@ -21,6 +21,7 @@ import (
 // TestStopAndGoOn stops a server in the middle of a transfer: it ends well, and its
 // successor goes on with what is safe.
 func TestStopAndGoOn(t *testing.T) {
+	long(t)
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: size, Seed: 8, Behavior: webtest.Behavior{Rate: rate}})
 	s := serve(t, nil)
@@ -50,6 +51,7 @@ func TestStopAndGoOn(t *testing.T) {
 // TestKillUnderLoad kills a server under fifty transfers, twice. All complete,
 // each with its own content.
 func TestKillUnderLoad(t *testing.T) {
+	long(t)
 	t.Parallel()
 	const transfers, each = 50, 4 << 20
 	o := webtest.New(t, webtest.Options{Size: each, Seed: 9, Behavior: webtest.Behavior{Rate: 16 << 20}})
@@ -167,6 +169,7 @@ func TestDiskFull(t *testing.T) {
 
 // TestDeadStore submits to an S3 endpoint where nobody listens.
 func TestDeadStore(t *testing.T) {
+	long(t)
 	t.Parallel()
 	gone, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

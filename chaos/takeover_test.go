@@ -98,6 +98,7 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 // TestAnotherNodeGoesOnWithFiles is the same of transfers from and to file servers, which
 // all run on the node that is killed at half.
 func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
+	long(t)
 	t.Parallel()
 	const size, crawl = 72 * mib, mib / 4
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
