@@ -59,7 +59,10 @@ func (m *machine) mismatched(err *errcode.Error) {
 	m.Changes++
 	m.do(Halt{})
 	m.dropGeneration()
+	// The source that has delivered the end is asked first: the one before it may fail again halfway.
+	last := m.SourceIndex
 	m.retryLater(err, max(m.Spec.Retries, 1))
+	m.SourceIndex = last
 }
 
 func (m *machine) publish() {

@@ -81,7 +81,27 @@ func (m *machine) dropSource(err *errcode.Error, discard bool) {
 // the stored bytes, because their source is not likely to deliver the rest. A checksum must vouch for
 // the mirror.
 func (m *machine) leavesFirstSource() bool {
-	return m.Spec.HasChecksum() && (m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2)
+	return m.Spec.HasChecksum() && m.firstSourceLost()
+}
+
+// firstSourceLost reports whether the source of the stored bytes is not likely to deliver the rest.
+func (m *machine) firstSourceLost() bool {
+	return m.Gen.Source == sourceReplaced || m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2
+}
+
+// isUnprovenCopy reports whether another source offers the rest of the content, and only the size
+// suggests that the source has the version of the stored bytes.
+func (m *machine) isUnprovenCopy(ev *Opened) bool {
+	return ev.Offset > 0 && m.SourceIndex != m.Gen.Source && !m.Spec.HasChecksum() && !m.Gen.Validator.Comparable(ev.Validator)
+}
+
+// onUnprovenCopy starts over with the source in use, unless the first source may still deliver the rest.
+func (m *machine) onUnprovenCopy() {
+	if m.firstSourceLost() {
+		m.onChanged(nil)
+		return
+	}
+	m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror has no ETag or date that shows that it has the same file as the first source"))
 }
 
 // withDroppedSources adds to the error of a failed download that other sources had the wrong content.

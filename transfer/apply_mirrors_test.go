@@ -10,7 +10,9 @@ import (
 	"godwit/transfer/content"
 	"godwit/transfer/errcode"
 	"godwit/transfer/parts"
+	"godwit/transfer/remote"
 	"godwit/transfer/request"
+	"godwit/transfer/webpage"
 )
 
 // fetchFrom runs a download of 10 bytes from sources that behave as their names say, and returns the
@@ -107,8 +109,8 @@ func TestNoMirrorIsBlamedForMixedContent(t *testing.T) {
 	for _, ev := range []Event{Opened{Size: 20, Offset: 10, Ranges: true, Validator: same}, PartStored{Part: parts.Part{Number: 2, Offset: 10, Size: 10}}, Digested{SHA256: "bad"}} {
 		_, _ = s.Apply(ev, Context{})
 	}
-	if s.Phase != PhaseQueued || s.Restarts != 1 || len(s.Fallbacks) > 0 {
-		t.Errorf("the download is %s after %d restarts, with %v", s.Phase, s.Restarts, s.Fallbacks)
+	if s.Phase != PhaseQueued || s.Restarts != 1 || len(s.Fallbacks) > 0 || s.SourceIndex != 1 {
+		t.Errorf("the download is %s at source %d after %d restarts, with %v", s.Phase, s.SourceIndex, s.Restarts, s.Fallbacks)
 	}
 }
 
@@ -118,6 +120,66 @@ func TestMirrorWithoutRangesReplacesALostSource(t *testing.T) {
 		s.SourcesTried = refusals
 		if _, _ = s.Apply(Opened{Size: 20, Validator: content.Validator{ETag: `"2"`}}, Context{}); s.Gen.Ledger.Bytes() != kept {
 			t.Errorf("after %d refusals %d bytes are kept", refusals, s.Gen.Ledger.Bytes())
+		}
+	}
+}
+
+func TestMirrorMustProveItsVersion(t *testing.T) {
+	tag, date := content.Validator{ETag: `"1"`}, content.Validator{LastModified: "Mon, 01 Jan 2024 00:00:00 GMT"}
+	for name, tt := range map[string]struct {
+		first, mirror content.Validator
+		refusals      int
+		joins         bool
+		kept          int64
+	}{
+		"same date":           {first: date, mirror: date, refusals: 1, joins: true, kept: 10},
+		"no validator":        {first: date, refusals: 1},
+		"tag and date":        {first: tag, mirror: date, refusals: 1},
+		"first source is off": {first: tag, mirror: date, kept: 10},
+	} {
+		s := halfFrom(tt.first)
+		s.Spec.SHA256, s.SourcesTried = "", tt.refusals
+		effects, _ := s.Apply(Opened{Size: 20, Offset: 10, Ranges: true, Validator: tt.mirror}, Context{})
+		joins := slices.ContainsFunc(effects, func(e Effect) bool { _, ok := e.(Fetch); return ok })
+		if joins != tt.joins || s.Gen.Ledger.Bytes() != tt.kept || s.Phase.Terminal() {
+			t.Errorf("%s: the download is %s with %d bytes; effects %v", name, s.Phase, s.Gen.Ledger.Bytes(), effects)
+		}
+	}
+}
+
+func pageOf(size int64, verdict webpage.Verdict) Opened {
+	return Opened{Size: size, Page: verdict, Response: remote.Response{StatusCode: 200, Headers: []remote.Header{{Name: "Content-Type", Value: "text/html"}}}}
+}
+
+func TestMirrorReplacesAPage(t *testing.T) {
+	s := halfFrom(content.Validator{})
+	s.Spec.SHA256, s.Gen, s.SourceIndex = "", Generation{}, 0
+	if _, _ = s.Apply(pageOf(5, webpage.Warn), Context{}); s.SourceIndex != 1 || s.Phase != PhaseRunning {
+		t.Errorf("the download is %s at source %d", s.Phase, s.SourceIndex)
+	}
+}
+
+func TestPageNeverReplacesTheFirstBytes(t *testing.T) {
+	for name, tt := range map[string]struct {
+		page   Opened
+		stored int64
+	}{
+		"less than a part": {pageOf(5, webpage.Accept), 3},
+		"no length":        {pageOf(content.UnknownSize, webpage.Accept), 3},
+		"after a restart":  {pageOf(5, webpage.Warn), 0},
+	} {
+		s := halfFrom(content.Validator{ETag: `"1"`})
+		s.Spec.SHA256, s.Spec.Mirrors, s.SourceIndex, s.Gen.Ledger = "", nil, 0, parts.Ledger{}
+		if tt.stored > 0 {
+			s.Gen.Ledger.AddBeginning(parts.Part{Number: 1, Size: tt.stored})
+		} else {
+			s.Gen, s.Restarts = Generation{}, 1
+		}
+		for run := range 2 {
+			s.Phase = PhaseRunning
+			if _, _ = s.Apply(tt.page, Context{}); s.Phase != PhaseFailed || s.Gen.Ledger.Bytes() != tt.stored {
+				t.Errorf("%s: run %d is %s with %d bytes", name, run, s.Phase, s.Gen.Ledger.Bytes())
+			}
 		}
 	}
 }

@@ -120,12 +120,11 @@ func (m *machine) onOpened(ev Opened) {
 		m.onSourceOpened(ev)
 		return
 	}
-	if ev.Page == webpage.Refuse {
-		m.recordAttempt(ev.Response.StatusCode, ev.PageErr)
-		m.onRefused(ev.PageErr)
+	if err := m.checkPage(&ev); err != nil {
+		m.recordAttempt(ev.Response.StatusCode, err)
+		m.onRefused(err)
 		return
 	}
-	before := m.Response
 	m.Response = ev.Response
 	m.recordAttempt(ev.Response.StatusCode, nil)
 	if m.Err != nil && m.Err.Code == errcode.Offline {
@@ -143,11 +142,29 @@ func (m *machine) onOpened(ev Opened) {
 	switch {
 	case !m.hasPlan() || m.Gen.Upload == (UploadRef{}) && ev.Offset == 0:
 		m.newGeneration(ev)
-	case m.Gen.Validator.Same(ev.Validator) && (ev.Size < 0 || ev.Size == m.Gen.Plan.Size):
-		m.onSameContent(ev)
+	case !m.Gen.Validator.Same(ev.Validator) || ev.Size >= 0 && ev.Size != m.Gen.Plan.Size:
+		m.onOtherContent(ev)
+	case m.isUnprovenCopy(&ev):
+		m.onUnprovenCopy()
 	default:
-		m.onOtherContent(ev, before.Page())
+		m.onSameContent(ev)
 	}
+}
+
+// checkPage refuses a web page that would replace a good file or the stored bytes, or that arrives
+// although this source or a mirror is known to have the file.
+func (m *machine) checkPage(ev *Opened) *errcode.Error {
+	unexpected, newType := ev.Page == webpage.Warn && m.Gen.Warning == nil, ev.Response.Page() && !m.Response.Page()
+	// A server may label a file as a page.
+	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
+	switch {
+	case ev.Page == webpage.Refuse:
+		return ev.PageErr
+	case m.Gen.Ledger.Bytes() > 0 && (unexpected || newType) && !isFile,
+		unexpected && (newType && m.Restarts > 0 || len(m.Spec.Mirrors) > 0):
+		return remote.PageError(ev.Response.StatusCode)
+	}
+	return nil
 }
 
 // checkRandomAccess refuses a source without ranges for a transfer with random access.
@@ -188,7 +205,7 @@ func (m *machine) onSameContent(ev Opened) {
 }
 
 // onOtherContent handles an answer whose validator or size differs from that of the stored bytes.
-func (m *machine) onOtherContent(ev Opened, wasPage bool) {
+func (m *machine) onOtherContent(ev Opened) {
 	replaced := m.Gen.Source == sourceReplaced
 	mirror := !replaced && m.SourceIndex != m.Gen.Source
 	otherCopy := m.Gen.Validator.Change(ev.Validator) == errcode.OtherCopy && (ev.Size < 0 || ev.Size == m.Gen.Plan.Size)
@@ -200,8 +217,6 @@ func (m *machine) onOtherContent(ev Opened, wasPage bool) {
 		// checked, unless it already covers bytes that would be fetched again.
 		m.Gen.Validator, m.Gen.Source, m.Gen.Mixed = ev.Validator, m.SourceIndex, true
 		m.fetchOrBegin()
-	case (ev.Response.Page() && !wasPage || ev.Page == webpage.Warn && m.Gen.Warning == nil) && m.Gen.Ledger.Count() > 0:
-		m.onRefused(remote.PageError(ev.Response.StatusCode))
 	case mirror && !m.leavesFirstSource():
 		m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror serves a different file than the first source"))
 	case otherCopy && !replaced && !mirror && !m.hasFailedTooOften():

@@ -39,6 +39,11 @@ const strongAge = 60 * time.Second
 // Empty reports whether the server sent neither an entity tag nor a date.
 func (v Validator) Empty() bool { return v.ETag == "" && v.LastModified == "" }
 
+// Comparable reports whether both validators have an entity tag, or both have a date.
+func (v Validator) Comparable(w Validator) bool {
+	return v.ETag != "" && w.ETag != "" || v.LastModified != "" && w.LastModified != ""
+}
+
 // Same reports whether answers with these validators may be of one version of
 // the content. Equal strong tags settle it, different tags as well; otherwise
 // the dates must agree too. What is absent on one side contradicts nothing:
