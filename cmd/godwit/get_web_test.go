@@ -181,3 +181,17 @@ func TestGetNamesFiles(t *testing.T) {
 		t.Errorf("files with the same name on the server: %v, and in another order %v", first, again)
 	}
 }
+
+func TestGetDoesNotResumeAFileWithGaps(t *testing.T) {
+	content := strings.Repeat("0123456789abcde\n", 16<<10)
+	url := site(t, func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "", time.Unix(1e9, 0), strings.NewReader(content))
+	})
+	mustWrite(t, "a.txt", strings.Repeat("\x00", 100)+content[100:200<<10])
+	mustWrite(t, "a.txt.aria2", "")
+	if code, out := get(t, url+"/a.txt", "--continue"); code != 5 || !strings.Contains(out, "gaps") {
+		t.Errorf("exit %d: %s", code, out)
+	}
+	mustGet(t, map[string]string{"b.txt": content}, url+"/b.txt", "--continue-from", "a.txt")
+	mustGet(t, map[string]string{"a.txt": content}, url+"/a.txt", "--continue", "--if-exists", "overwrite")
+}

@@ -5,6 +5,7 @@ import (
 
 	"godwit/cmd/godwit/address"
 	"godwit/cmd/godwit/failure"
+	"godwit/cmd/godwit/submit"
 	"godwit/cmd/godwit/terminal"
 	pb "godwit/protos/godwit/v1"
 )
@@ -25,6 +26,10 @@ func (g *getCommand) continueFrom(all []*downloadRequest) error {
 	}
 	if !info.Mode().IsRegular() {
 		return failure.Usagef("--continue-from: %s is not a regular file", terminal.Printable(g.partial))
+	}
+	if warning := submit.Gaps(g.partial); warning != "" {
+		g.warn("%s", warning)
+		return nil
 	}
 	folder, err := address.CurrentFolder()
 	if err != nil {

@@ -202,6 +202,12 @@ func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) 
 	if err != nil || !info.Mode().IsRegular() {
 		return
 	}
+	if q.continueFile && want.GetChecksums() == nil {
+		if warning := Gaps(path); warning != "" {
+			q.note(warning)
+			return
+		}
+	}
 	if !q.continueFile {
 		if want.GetChecksums() == nil || want.GetIfExists() == pb.ExistsPolicy_OVERWRITE {
 			return
