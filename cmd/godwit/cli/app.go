@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 
 	"golang.org/x/term"
@@ -51,6 +52,17 @@ type App struct {
 	Version string
 	// Format is what -o asks for: Table, JSON or YAML. Commands bind it.
 	Format string
+
+	// files has a function for each path that ReadOnce was called with.
+	files sync.Map
+}
+
+// ReadOnce returns the content of a file, which is read only at the first call: the file may be a pipe.
+func (a *App) ReadOnce(path string) ([]byte, error) {
+	type reader = func() ([]byte, error)
+	stored, _ := a.files.LoadOrStore(path, sync.OnceValues(func() ([]byte, error) { return os.ReadFile(path) }))
+	read, _ := stored.(reader)
+	return read()
 }
 
 // Warn prints a warning on standard error.

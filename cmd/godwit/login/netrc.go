@@ -29,7 +29,7 @@ func NetrcPath(a *cli.App) string {
 // only worth a warning.
 func ReadNetrc(a *cli.App) Netrc {
 	path := NetrcPath(a)
-	content, err := os.ReadFile(path)
+	content, err := a.ReadOnce(path)
 	if err == nil {
 		content, err = textfile.Decode(content)
 	}

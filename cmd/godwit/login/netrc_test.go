@@ -1,8 +1,12 @@
 package login
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"godwit/cmd/godwit/cli"
 )
 
 func TestNetrcLogin(t *testing.T) {
@@ -64,4 +68,18 @@ func FuzzNetrc(f *testing.F) {
 			t.Errorf("another host gets %q", got)
 		}
 	})
+}
+
+// A pipe has its content only for the first reader.
+func TestNetrcIsReadOnce(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "netrc")
+	a := &cli.App{Lookup: func(string) (string, bool) { return path, true }}
+	for _, content := range []string{"machine h login n password p", ""} {
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := ReadNetrc(a).Login("h", false); got != "n:p" {
+			t.Errorf("the login is %q", got)
+		}
+	}
 }
