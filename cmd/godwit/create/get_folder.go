@@ -137,12 +137,19 @@ func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address
 		return false
 	}
 	filter, matched := w.Filter(g.recursive), false
-	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder, Recursive: g.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**")}) {
+	recursive := g.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**")
+	// A single folder of a file server is listed to its end, so that every matching link is named.
+	toEnd := !recursive && locator.SchemeOf(folder.GetUrl()).ReadsUnchecked()
+	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder, Recursive: recursive}) {
 		name := entry.GetPath()
 		if err != nil || name == w.Name || strings.HasPrefix(name, strings.TrimSuffix(w.Name, "/")+"/") {
 			return false
 		}
-		if matched = matched || !entry.GetDir() && filter.SelectsPath(name); matched && name > w.Name+"/" {
+		selected := !entry.GetDir() && filter.SelectsPath(name)
+		if selected && entry.GetLink() {
+			g.warn("%s is skipped: it is a symbolic link; download it by its own URL", terminal.Printable(name))
+		}
+		if matched = matched || selected && !entry.GetLink(); matched && !toEnd && name > w.Name+"/" {
 			break
 		}
 	}
