@@ -38,7 +38,7 @@ func cleanPath(raw, field string) (string, *errcode.Error) {
 	}
 	for _, name := range names {
 		if why := nameTrouble(name); why != "" {
-			return "", errcode.Invalid(errcode.PathInvalid, field, "a component of the path %s", why)
+			return "", errcode.Invalid(errcode.PathInvalid, field, "the name %.80q in the path %s", name, why)
 		}
 	}
 	if clean != "/" && (strings.HasSuffix(raw, "/") || strings.HasSuffix(raw, "/.")) {
