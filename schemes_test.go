@@ -39,6 +39,7 @@ var notPlaces = map[string]string{
 	"node/config/issuers.go IsProtectedURL":          "an OIDC issuer",
 	"node/config/statestore.go ParseStateStore":      "the state store",
 	"storage/s3/url.go ParseURL":                     "the state store",
+	"transfer/apply_mirrors.go concernsSource":       "the first part of an error code",
 }
 
 // TestSchemesAreComparedInOneTable: code asks locator.SchemeOf what a place can do, so that a new
