@@ -25,12 +25,12 @@ type Access interface {
 	CheckTask(spec *task.Spec) *errcode.Error
 }
 
-// Scopes has what the work of each namespace may use at present. Its methods must be safe for concurrent
-// use and must not block.
+// Scopes provides the current access rules and backends of each namespace. Its methods must be safe
+// for concurrent use and must not block.
 type Scopes interface {
 	// Access returns the rules of a namespace.
 	Access(ns string) Access
-	// Backends returns backends that reach only what those rules allow.
+	// Backends returns backends that are restricted by the rules of a namespace.
 	Backends(ns string) *backend.Resolver
 }
 
@@ -57,7 +57,7 @@ func checkNewURL(rules Access, url *string) *errcode.Error {
 	return rules.CheckURL(*url)
 }
 
-// checkedResolver refuses the URLs from a resolver that a user could not have set.
+// checkedResolver rejects a resolver's URL if a user would not be allowed to set that URL.
 type checkedResolver struct {
 	resolver job.Resolver
 	rules    func(ns string) Access

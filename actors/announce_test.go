@@ -23,7 +23,7 @@ func notified(s *request.Spec) {
 	}
 }
 
-// texts are the notifications of the channel, in order, without repetitions.
+// texts returns the channel's notifications, in order and without duplicates.
 func (r *receiver) texts() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// answer receives the first message that is sent to it. It is not an actor, which would cost more
-// than most requests, and not a future of the library, whose timeouts have a race.
+// answer receives the first message that is sent to it. An actor would cost more than most
+// requests, and the library's futures have a race in their timeouts.
 type answer chan any
 
 // SendUserMessage implements [actor.Process].
@@ -28,7 +28,7 @@ func (answer) SendSystemMessage(*actor.PID, any) {}
 // Stop implements [actor.Process].
 func (answer) Stop(*actor.PID) {}
 
-// ask sends a request and waits for its answer, or the end of ctx or of all actors.
+// ask sends a request and waits until the response arrives, ctx ends or all actors have stopped.
 func (rt *router) ask(ctx context.Context, to *actor.PID, msg any) (any, error) {
 	first := make(answer, 1)
 	asker, _ := rt.actors.ProcessRegistry.Add(first, rt.actors.ProcessRegistry.NextId())
@@ -47,7 +47,8 @@ func (rt *router) ask(ctx context.Context, to *actor.PID, msg any) (any, error) 
 	}
 }
 
-// await is ask for a node that starts: if it fails meanwhile, await returns the reason.
+// await is like ask, for a node that is starting. If the node fails meanwhile, await returns the
+// reason.
 func (s *System) await(ctx context.Context, to *actor.PID, msg any) error {
 	answered := panics.Start(ctx, func() error {
 		_, err := s.ask(ctx, to, msg)

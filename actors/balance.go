@@ -14,7 +14,7 @@ import (
 	"godwit/internal/caller"
 )
 
-// balancer places new and waiting work on the nodes with most room.
+// balancer places new and waiting work on the nodes with the most free capacity.
 type balancer struct {
 	*router
 	guard *ownership.Guard
@@ -27,7 +27,8 @@ const (
 	maxStoreLag = 600 * time.Millisecond
 )
 
-// balancing returns what admission needs to move work to other nodes, nil without gossip.
+// balancing returns the settings with which admission moves work to other nodes, or nil without
+// gossip.
 func (bl *balancer) balancing() *admission.Balancing {
 	if bl.cfg.Gossip == nil {
 		return nil
@@ -71,8 +72,8 @@ func (bl *balancer) giveShards(ctx context.Context, gifts []admission.Gift) (ref
 	return refused
 }
 
-// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, its shard belongs
-// to the node with most room.
+// NewID returns a plain id for a new transfer in the namespace of ctx. In a cluster, the id's shard
+// belongs to the node with the most free capacity.
 func (bl *balancer) NewID(ctx context.Context) string {
 	id := ulid.Make().String()
 	if r := bl.routes.Load(); r == nil || len(r.topology.Members) < 2 {

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// batches returns what the batches of this node share.
+// batches returns the resources that the batches of this node share.
 func (s *System) batches() *sets.Batches {
 	cfg := &s.cfg
 	return &sets.Batches{

@@ -37,9 +37,9 @@ type Comparison struct {
 	response remote.Response
 }
 
-// Compare gathers what [current.Compare] needs to judge the destination of a download, which is not
-// created. The declared checksums are added to the policy. A destination that cannot be read is not
-// current; the errors are those of the source.
+// Compare gathers the inputs of [current.Compare] for the destination of a download, without
+// creating the download. The declared checksums are added to the policy. An unreadable destination
+// is not current; only errors of the source are returned.
 func (s *System) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
 	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return Comparison{}, e
@@ -94,7 +94,7 @@ func asDestination(info storage.ObjectInfo) current.Destination {
 }
 
 // readChecksums returns the CRC-64 of the destination and its digests in the algorithms of the
-// declared ones. It returns nil if the destination cannot be read, or no longer has the ETag.
+// declared checksums. It returns nil if the destination cannot be read, or no longer has the ETag.
 func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag string, declared []content.Checksum) []content.Checksum {
 	body, info, err := cp.stores.For(ctx).Of(spec, spec.Destination).Open(ctx, places.Name(spec.Destination), 0)
 	if err != nil {
@@ -124,8 +124,8 @@ func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag 
 	return sums
 }
 
-// askSources describes the first of the source and its mirrors that responds. The error is that of
-// the source.
+// askSources queries the source and its mirrors and describes the first that responds. A returned
+// error is the source's error.
 func (cp *comparer) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
 	for _, url := range slices.Concat([]string{spec.Source}, spec.Mirrors) {
@@ -138,11 +138,11 @@ func (cp *comparer) askSources(ctx context.Context, spec *request.Spec, suffices
 	return Comparison{}, first
 }
 
-// askSource describes a source without fetching its content. It tries HEAD first, because some links
-// are valid for only one GET, and asks for the first byte if the response does not suffice.
+// askSource describes a source without fetching its content. It tries HEAD first, because some
+// links are valid for only one GET, and requests the first byte if the response does not suffice.
 //
-// No request is conditional: a server answers If-Modified-Since with 304 for an older version too,
-// and a 304 tells neither size nor URL.
+// No request is conditional: a server responds to If-Modified-Since with 304 for an older version
+// too, and a 304 contains neither size nor URL.
 func (cp *comparer) askSource(ctx context.Context, spec *request.Spec, url string, suffices func(*current.Source) bool) (Comparison, error) {
 	req := job.RequestFor(&transfer.State{Spec: *spec}, url, 0, content.UnknownSize)
 	if spec.Method != "" && spec.Method != http.MethodGet {

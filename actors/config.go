@@ -27,8 +27,8 @@ import (
 // defaultHostConnections is how many connections all nodes together open to one host.
 const defaultHostConnections = 32
 
-// defaultSlots is how many transfers a node runs at a time, syncingFiles how many small files may wait
-// for the disk besides.
+// defaultSlots is how many transfers a node runs at a time. syncingFiles is how many additional
+// small files may wait for the disk.
 const (
 	defaultSlots = 32
 	syncingFiles = 96
@@ -45,8 +45,8 @@ type Config struct {
 	Records storage.RecordStore
 	// Pages holds the pages of syncs; Records by default.
 	Pages pages.Objects
-	// RemoteRecords: each request to the state store takes time and costs money. The node then
-	// keeps summaries of ended records, and records progress less often.
+	// RemoteRecords indicates that each request to the state store takes time and costs money. The
+	// node then keeps summaries of ended records, and records progress less often.
 	RemoteRecords bool
 	// Backends read and write the sources and destinations of transfers.
 	Backends *backend.Resolver
@@ -58,9 +58,10 @@ type Config struct {
 	Access Access
 	// Namespaces has the settings of namespaces; nil if there is only the default namespace.
 	Namespaces namespace.Directory
-	// Scopes replace Access and Backends for the work of each namespace; nil if all have the same.
+	// Scopes replaces Access and Backends for the work of each namespace; nil if all namespaces use
+	// the same.
 	Scopes Scopes
-	// Callers replace Backends with those of single commands; nil on a service.
+	// Callers replaces Backends with the backends of individual commands; nil on a service.
 	Callers places.Callers
 	// guard is set by Start.
 	guard places.Guard
@@ -77,8 +78,8 @@ type Config struct {
 	Slots int
 	// Links have the limits that transfers share; nil for none.
 	Links *admission.Links
-	// Shortage returns what this node lacks for a transfer, "" for nothing; it may be nil. Links
-	// must be notified of changes.
+	// Shortage returns the resource that this node lacks for a transfer, or "". It may be nil.
+	// Links must be notified of changes.
 	Shortage func(spec *request.Spec) string
 	// Constrained reports whether Shortage holds back any transfers; it may be nil. Other nodes
 	// move no work to such a node.
@@ -91,16 +92,17 @@ type Config struct {
 	// HostConnections is the limit for connections to one host from all transfers together; 32 by
 	// default.
 	HostConnections int
-	// Peers sends requests to the other nodes of a cluster; nil without a cluster. OnSelfChanged
-	// is called with the identity and the role of the node after the start and after each change;
-	// it must not block.
+	// Peers sends requests to the other nodes of a cluster; nil without a cluster. OnSelfChanged is
+	// called with the identity and the role of the node after the start and after each change; it
+	// must not block.
 	Peers         Peers
 	OnSelfChanged func(ownership.Self)
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
-	// HandoverGrace is how long a transfer that moves to another node may finish its running
-	// parts, which are fetched again otherwise; 0 by default. RebalanceGrace is the same if its
-	// node continues to run, 6 s by default: less than RouteTimeout, for which requests wait.
+	// HandoverGrace is how long a transfer that moves to another node may take to finish its
+	// running parts; 0 by default. Unfinished parts are fetched again. RebalanceGrace applies
+	// instead if the old node keeps running. Its default of 6 s is below RouteTimeout, the time
+	// that requests wait.
 	HandoverGrace, RebalanceGrace time.Duration
 	// RouteTimeout is how long a request waits for a transfer that is moving, 10 s by default;
 	// CallTimeout is the timeout of one call to another node, 3 s by default.
@@ -111,8 +113,8 @@ type Config struct {
 	LeaseRenewal, LeaseTimeout time.Duration
 	// TaskActions are the functions that background tasks need.
 	TaskActions TaskActions
-	// Reached is called with each step between a transfer's end and the delivery of its group's
-	// task, for tests.
+	// Reached is a test hook, called at each step between a transfer's end and the delivery of its
+	// group's task.
 	Reached func(point string)
 	// SpoolURL is the folder for spooled content: "file:///spool/" or "s3://bucket/spool/"; "" if
 	// this node stores none.
@@ -121,15 +123,17 @@ type Config struct {
 	Retention time.Duration
 	// ResultKey is a secret with which the nodes recognise the results of their transfers.
 	ResultKey []byte
-	// Brief is for a node that runs for minutes: expired records are deleted at the start. Other
-	// nodes keep them for some hours, because their clock may be wrong.
+	// Brief is for a node that runs only for minutes and deletes expired records at its start.
+	// Other nodes keep expired records for some hours, because the clock may be wrong.
 	Brief bool
 	// OnDemand is for a node that runs for single commands: transfers of an earlier process are
 	// paused until a command resumes them.
 	OnDemand bool
-	// Crashed is the last incarnation of such a node that is known to have crashed, "" for none.
+	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, "" for
+	// none.
 	Crashed string
-	// Ended are transfers whose records such a node only reads when they are needed; nil for none.
+	// Ended holds the transfers whose records an OnDemand node reads only when needed; nil for
+	// none.
 	Ended *Ended
 	// Random is uniform in [0,1), for jitter; math/rand/v2 by default.
 	Random func() float64
@@ -220,8 +224,8 @@ func (c *Config) stores() places.Stores {
 	return stores
 }
 
-// retention returns how long records are kept. A brief node deletes expired records at once,
-// because it would never reach another deadline.
+// retention returns how long records are kept. A brief node deletes expired records immediately,
+// because it would not run until a later deadline.
 func (c *Config) retention() record.Retention {
 	if c.Brief {
 		return record.Retention{Period: c.Retention, Overdue: 0}
@@ -235,12 +239,13 @@ type Meter interface {
 	sets.Meter
 	record.Meter
 	index.Meter
-	// QuotaExceeded counts a transfer that was refused because too many of its namespace wait.
+	// QuotaExceeded counts a transfer that was rejected because its namespace has too many waiting
+	// transfers.
 	QuotaExceeded(namespace string)
 }
 
-// maxSyncing returns how many small files may wait for the disk without a slot. None may if the
-// slots were reduced, which is done to limit the load.
+// maxSyncing returns how many small files may wait for the disk without a slot. It returns 0 if the
+// number of slots was reduced, because the purpose of fewer slots is to limit the load.
 func (c *Config) maxSyncing() int {
 	if c.Slots < defaultSlots {
 		return 0

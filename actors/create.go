@@ -24,14 +24,14 @@ type creator struct {
 	list        func(context.Context, Query) (Page, error)
 }
 
-// Create records a new transfer and starts it, if start says so. The spec must
-// come from request.Normalize. An id that exists with the same spec answers
-// with that transfer; created tells which it was.
+// Create records a new transfer and, if start is set, starts it. The spec must come from
+// request.Normalize. If a transfer with the same id and spec exists, Create returns that transfer
+// and created is false.
 func (cr *creator) Create(ctx context.Context, spec request.Spec, start bool) (snap *record.Snapshot, created bool, err error) {
 	return cr.createWithinQuota(ctx, spec, start, false)
 }
 
-// Replace is Create where a transfer that exists, and does not run, takes over what is asked for. An
+// Replace is like Create, but an existing transfer that is not running adopts the new spec. An
 // upload must send the same content in the same way.
 func (cr *creator) Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error) {
 	snap, _, err := cr.createWithinQuota(ctx, spec, start, true)
@@ -100,22 +100,23 @@ func (cr *creator) checkUpload(ctx context.Context, t *transfer.State) error {
 	return sets.CheckNew(ctx, cr.setRequests, &t.Spec)
 }
 
-// Spool keeps content that is to be sent, and returns its URL and its length in bytes. A
-// transfer that names it as its source and says that it was spooled removes it when it has
-// completed or was canceled, else with itself. See [places.Spool.Keep].
+// Spool stores content for an upload, and returns its URL and its length in bytes. If a transfer
+// has this URL as its source and is marked as spooled, the content is removed when the transfer
+// completes, is canceled or is deleted. See [places.Spool.Keep].
 func (cr *creator) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	return cr.spool.Keep(ctx, r)
 }
 
-// checkFree refuses a destination that exists, unless the transfer does too: then it may well be
-// its own result. A new transfer is completed by the result of the same request.
+// checkFree rejects an existing destination, unless the transfer also exists and may have created
+// it. If the destination is the result of an identical request, checkFree completes the new
+// transfer.
 func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	there, err := cr.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))
 	if places.IsFree(err) {
 		return nil
 	}
-	// Looked for last: it may have been created, and ended, a moment ago.
+	// Look up the transfer last, because it may have been created and have ended a moment ago.
 	if _, missing := cr.Get(ctx, spec.ID); missing == nil {
 		return nil
 	}

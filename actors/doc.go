@@ -1,9 +1,9 @@
-// Package actors is the door to what runs on a node: transfers, groups and tasks. Each job has
-// a package of its own below internal; [System] puts them together and answers the API and other nodes.
-// This is its tree of actors:
+// Package actors is the entry point to the transfers, groups and tasks that run on a node. Each
+// responsibility has its own package below internal; [System] combines them and serves the API and
+// other nodes. This is its tree of actors:
 //
 //	shards               package shard: the shards of this node
-//	└─ s<hhh>.<n>        package shard: one shard, with actors for what has something to do
+//	└─ s<hhh>.<n>        package shard: one shard, with actors for its active records
 //	   ├─ t-<id>.<n>     package job: one transfer, with the effects of its state
 //	   ├─ g-<id>.<n>     package sets: one completion group, which counts its members and decides once
 //	   ├─ q-<id>.<n>     one transfer group, which gives turns
@@ -11,22 +11,22 @@
 //	slots                package admission: which transfers run
 //	lease                package ownership: renews the lease of this node
 //
-// A request goes from the router to the node that has the shard of the transfer: to its
-// registry, to the shard, and to the transfer's actor, which answers once the change is
+// The router sends a request to the node that owns the transfer's shard. There the request passes
+// through the registry and the shard to the transfer's actor, which responds once the change is
 // recorded. A transfer that waits or has ended has no actor, only an entry in its shard and its
 // record in the store.
 //
-// A Topology says who is in the cluster. Requests of other nodes come in through System.Serve,
-// requests to them go out through Peers.
+// A Topology lists the members of the cluster. Requests from other nodes arrive through
+// System.Serve; requests to them are sent through Peers.
 //
 // # Rules
 //
-//   - A transfer runs only while this process owns its record. The first refused write ends it.
+//   - A transfer runs only while this process owns its record. The first rejected write stops it.
 //   - Receive methods never wait, read or write. I/O runs in goroutines within the scope of the
 //     actor (package owner). Their results come back as messages that name the scope, so that an
-//     actor that has restarted ignores earlier ones.
+//     actor that has restarted ignores earlier results.
 //   - The Apply functions of package transfer and its neighbors decide what happens next. The
-//     packages below this one do it.
-//   - Every node that may own an upload must be able to read its source. Servers do not refuse a
-//     stale sender, so an upload is taken only from an owner that has certainly ended.
+//     packages below this one execute the decisions.
+//   - Every node that may own an upload must be able to read its source. Servers do not reject a
+//     stale sender, so an upload is taken over only from an owner that has certainly stopped.
 package actors

@@ -15,11 +15,11 @@ import (
 	"godwit/transfer/request"
 )
 
-// A shard deletes what has expired a second after it was loaded at the earliest. Most commands have
-// ended by then, so a brief node deletes some of it when it stops.
+// A shard deletes expired records no earlier than a second after it was loaded. Most commands have
+// ended by then, so a brief node deletes some expired records when it stops.
 
-// enoughExpired is how many transfers it deletes, if there are so many: more than most commands make,
-// and few enough to go unnoticed.
+// enoughExpired is how many expired transfers a stopping node deletes, if that many exist. It is
+// more than most commands create, and few enough to cause no noticeable delay.
 const enoughExpired = 64
 
 // deleteTimeout bounds the wait for a slow store.
@@ -35,7 +35,7 @@ func (s *System) deleteExpired(ctx context.Context) {
 	for _, id := range ids {
 		all.Go(panics.Func(ctx, func() error {
 			if !s.isCompared(ctx, id) {
-				// An error is not worth a message: the next command tries again.
+				// Errors are not reported, because the next command retries.
 				_, _ = s.Request(ctx, &message.Command{ID: id, Event: transfer.Purge{EndedBefore: ended}})
 			}
 			return nil
@@ -44,10 +44,10 @@ func (s *System) deleteExpired(ctx context.Context) {
 	_ = all.Wait()
 }
 
-// isCompared reports whether the same command, when it is repeated, replaces the file that a transfer has
-// left if the source has changed. Only the record knows the version to compare with; without it
-// everything would be fetched again. (S3 is not asked for that: the command may have nothing to do with
-// it.)
+// isCompared reports whether repeating a transfer's command would replace the downloaded file if
+// the source has changed. Only the record has the version to compare with; without the record
+// everything would be fetched again. Results in S3 are not checked, because the current command may
+// be unrelated to S3.
 func (s *System) isCompared(ctx context.Context, id string) bool {
 	snap, err := s.Get(ctx, id)
 	if err != nil {

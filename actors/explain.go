@@ -17,8 +17,8 @@ type explainRequest struct{ id string }
 
 func (r *explainRequest) TransferID() string { return r.id }
 
-// Explain returns why a transfer does not run, the most important reason first, or its speed and
-// what limits it.
+// Explain returns the reasons why a transfer does not run, the most important first. For a running
+// transfer, it returns the speed and the limiting factor.
 func (s *System) Explain(ctx context.Context, id string) (*record.Snapshot, []string, error) {
 	res, err := s.Request(ctx, &explainRequest{id: id})
 	if err != nil {

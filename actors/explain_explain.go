@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// explainState says why a transfer is where it is, the binding constraint first. Waiting is what keeps
-// one that is queued from running, "" if that is not known. Now is how one that runs does.
+// explainState explains the state of a transfer, with the binding constraint first. waiting is the
+// reason why a queued transfer does not run, or "" if unknown. now describes a running transfer.
 func explainState(s *transfer.State, waiting string, now explainRunning) []string {
 	var out []string
 	if waiting != "" && s.Phase != transfer.PhaseQueued {
@@ -51,7 +51,7 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 	return out
 }
 
-// failedFor says what a failed transfer needs.
+// failedFor returns advice for a failed transfer.
 func failedFor(e *errcode.Error) string {
 	if e != nil && e.Code == errcode.MaybeDuplicate {
 		return "the upload has failed; check whether it arrived, because a retry sends it again"

@@ -12,16 +12,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// explainRunning is how a transfer does that runs.
+// explainRunning describes the progress of a running transfer.
 type explainRunning struct {
 	fetch.BottleneckReport
-	// Host is that of the server.
+	// Host is the server's host.
 	Host string
-	// InFlight is the number of bytes that are neither stored nor still to be moved.
+	// InFlight is the number of bytes that have been transferred but are not stored yet.
 	InFlight int64
 }
 
-// sentences say how fast the transfer is, and what limits it.
+// sentences describes the speed of the transfer and the limiting factor.
 func (r explainRunning) sentences(s *transfer.State) []string {
 	upload, status := s.Spec.Direction == request.Upload, "it is running"
 	if upload {
@@ -58,7 +58,7 @@ func connections(n int) string {
 	return fmt.Sprintf("%d connections", n)
 }
 
-// limit names what limits the transfer, and what can be done about it.
+// limit describes the factor that limits the transfer, and a remedy.
 func (r explainRunning) limit(s *transfer.State) string {
 	upload := s.Spec.Direction == request.Upload
 	server := "the server " + r.Host + " or the network path to it"

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer"
 )
 
-// sending says what an upload that runs is about.
+// sending describes the current activity of a running upload.
 func sending(s *transfer.State) string {
 	wantsDigest := s.Spec.WantSHA256 || s.Spec.SHA256 != "" || s.Spec.Outgoing.DigestHeaders
 	switch {

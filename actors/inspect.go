@@ -23,14 +23,14 @@ type Inspected struct {
 	Name string
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Unchanged: the content is the known one.
+	// Unchanged reports whether the content matches the caller's validator.
 	Unchanged bool
 	Content   []byte
 }
 
-// Inspect asks the source of a download for a description. Known is the validator of the content
-// that the caller has, read how many bytes of content to return. Without content it tries HEAD
-// first, because some links are valid for only one GET.
+// Inspect describes the source of a download. known is the validator of the caller's copy, and read
+// is the number of content bytes to return. If no content is requested, Inspect tries HEAD first,
+// because some links are valid for only one GET.
 func (s *System) Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (Inspected, error) {
 	spec.Destination = "" // nothing is written
 	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
@@ -66,8 +66,8 @@ func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known conten
 	return found, nil
 }
 
-// isKnown reports whether a response has the version that a caller names by entity tag and date. The
-// caller vouches for its copy, and does not say when that was fetched.
+// isKnown reports whether a response has the version that a caller identifies by entity tag and
+// date. The caller's copy is trusted, and the time when it was fetched is unknown.
 func isKnown(known content.Validator, resp *backend.Response) bool {
 	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
 	source := &current.Source{Version: current.Version{Validator: resp.Validator, Size: resp.Size}}

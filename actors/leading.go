@@ -22,11 +22,11 @@ type sharer struct {
 	readers *fetch.Readers
 }
 
-// If several transfers want the same URL, one node, which is derived from the URL, knows the one
-// that fetches it.
+// If several transfers have the same URL, one node tracks which of them fetches the URL. That node
+// is derived from the URL.
 
-// leadTimeout is the timeout of a request to that node. Without an answer each transfer fetches
-// for itself.
+// leadTimeout is the timeout of a request for the leading transfer. Without a response, each
+// transfer fetches the URL itself.
 const leadTimeout = 500 * time.Millisecond
 
 // askLeader returns the leading transfer for a key.

@@ -63,8 +63,8 @@ func (lk *linkKeeper) usableNodes() int {
 	return max(1, n)
 }
 
-// requestBandwidth requests bytes from the node that grants those of a link, which may be this
-// one.
+// requestBandwidth requests bytes from the node that grants a link's bandwidth, which may be this
+// node.
 func (lk *linkKeeper) requestBandwidth(ctx context.Context, name string, d request.Direction, n int64) error {
 	r := lk.routes.Load()
 	if r == nil {

@@ -22,11 +22,11 @@ import (
 
 // listerConfig is the configuration of Lists.
 type listerConfig struct {
-	// Node is the name of the node; Alone: it has no cluster.
+	// Node is the name of the node. Alone is set if the node has no cluster.
 	Node    string
 	Alone   bool
 	Records *record.Store
-	// Summarized: the store has summaries of ended records.
+	// Summarized is set if the store has summaries of ended records.
 	Summarized bool
 	Stores     places.Stores
 	// Timeout is how long a list waits for transfers that move between nodes.
@@ -40,7 +40,7 @@ type listerConfig struct {
 	Closed func() bool
 }
 
-// lister lists what a cluster has. It is safe for concurrent use.
+// lister lists the transfers and entities of a cluster. It is safe for concurrent use.
 type lister struct{ cfg listerConfig }
 
 // newLister returns the Lists of a cluster.
@@ -54,8 +54,8 @@ const (
 	kindMembers  = "census"
 )
 
-// The backoff doubles from listsMinBackoff to listsMaxBackoff. Transfers that no node answers for are listed
-// from their records after storeFallbackDelay.
+// The backoff doubles from listsMinBackoff to listsMaxBackoff. Transfers for which no node responds
+// are listed from their records after storeFallbackDelay.
 const (
 	listsMinBackoff    = 25 * time.Millisecond
 	listsMaxBackoff    = 400 * time.Millisecond
@@ -68,7 +68,7 @@ type Page struct {
 	Next      *index.Cursor
 }
 
-// part is what one or several nodes contribute to a page.
+// part is the contribution of one or more nodes to a page.
 type part struct {
 	snapshots []*record.Snapshot
 	more      bool
@@ -97,7 +97,7 @@ func (l *lister) List(ctx context.Context, q index.Query) (page Page, err error)
 	return page, err
 }
 
-// notListed returns the error for transfers that no node answers for.
+// notListed returns the error for transfers for which no node responds.
 func notListed() *errcode.Error {
 	e := record.NotHere("")
 	e.Op, e.Message = "list transfers", "some transfers are being handed to another node, or their nodes are starting or stopping; try again in a moment"
@@ -119,7 +119,7 @@ func pageOf(all part, q *index.Query) Page {
 	return page
 }
 
-// listAll asks every node for its part. The result has the shards that nodes answered for.
+// listAll requests every node's part. The result includes the shards that the responses cover.
 func (l *lister) listAll(ctx context.Context, q index.Query) (all part, _ *errcode.Error) {
 	others, known := l.cfg.Others()
 	if !known {

@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// askAll asks this node and all others. It fails if no node answers for some shards: their entries
-// would seem to be missing.
+// askAll queries this node and all others. It fails if no response covers some shards, because
+// their entries would seem to be missing.
 func askAll[T any](ctx context.Context, l *lister, what string, here func(context.Context) ([]T, index.ShardSet, error),
 	there func(context.Context, placement.Member) ([]T, index.ShardSet, error),
 ) ([]T, *errcode.Error) {
@@ -37,7 +37,7 @@ func askAll[T any](ctx context.Context, l *lister, what string, here func(contex
 	}))
 	for i, m := range others {
 		group.Go(panics.Func(ctx, func() error {
-			// Shards of a node that does not answer are found to be missing below.
+			// If a node does not respond, the check below detects its missing shards.
 			parts[i], sets[i], _ = there(ctx, m)
 			return nil
 		}))
@@ -72,8 +72,8 @@ func (l *lister) withRetry(ctx context.Context, try func(context.Context) *errco
 	}
 }
 
-// Entities returns the ids of up to limit entities of a kind in the namespace of ctx after the given id,
-// from all nodes, sorted.
+// Entities returns the sorted ids of up to limit entities of a kind, starting after the given id.
+// It covers the namespace of ctx on all nodes.
 func (l *lister) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
 	ns := caller.Namespace(ctx)
 	err = l.withRetry(ctx, func(ctx context.Context) (e *errcode.Error) {
@@ -104,7 +104,7 @@ func (l *lister) entitiesHere(ctx context.Context, ns string, kind record.Kind, 
 	return res.IDs, res.Shards, nil
 }
 
-// serveEntities answers a request from another node.
+// serveEntities handles a request from another node.
 func (l *lister) serveEntities(ctx context.Context, c *clusterpb.EntityListCall) (*clusterpb.EntityListResult, error) {
 	ids, shards, err := l.entitiesHere(ctx, cmp.Or(c.GetNamespace(), namespace.Default), record.Kind(c.GetKind()), c.GetAfter(), int(c.GetLimit()))
 	return &clusterpb.EntityListResult{Ids: ids, Shards: shards}, err
@@ -124,10 +124,11 @@ func (l *lister) Members(ctx context.Context, of record.Address) ([]message.Memb
 	})
 }
 
-// membersPage keeps an answer far below the size limit of requests between nodes.
+// membersPage keeps a response far below the size limit of requests between nodes.
 const membersPage = 10_000
 
-// allPages returns the members that one node has, and the shards that it had for every page.
+// allPages returns the members on one node, and the shards that the node owned during every page
+// request.
 func allPages(of record.Address, read func(*shard.Members) (*shard.FoundMembers, error)) (members []message.Member, shards index.ShardSet, _ error) {
 	for after := ""; ; {
 		page, err := read(&shard.Members{Of: of, After: after, Limit: membersPage})
@@ -163,7 +164,7 @@ func (l *lister) membersAt(ctx context.Context, to placement.Member, page *shard
 	return found, nil
 }
 
-// serveMembers answers a request from another node.
+// serveMembers handles a request from another node.
 func (l *lister) serveMembers(ctx context.Context, c *clusterpb.CensusCall) (*clusterpb.CensusResult, error) {
 	of := record.Address{Kind: record.KindGroup, ID: c.GetGroup()}
 	if of.ID == "" {

@@ -88,8 +88,8 @@ func (l *lister) getAll(ctx context.Context, entries []*index.Entry) ([]*record.
 	return out, group.Wait()
 }
 
-// recorded returns a transfer as recorded, or nil if its shard may have a newer state: while it
-// runs, or if this node did not write the record.
+// recorded returns a transfer as recorded. It returns nil if the shard may have a newer state,
+// because the transfer is running or this node did not write the record.
 func (l *lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot {
 	if e.Runs() || e.Fault != nil {
 		return nil
@@ -110,7 +110,7 @@ func (l *lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.
 	return q.Destination == "" || !places.IsOtherServer(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
 }
 
-// serveList answers a request from another node.
+// serveList handles a request from another node.
 func (l *lister) serveList(ctx context.Context, c *clusterpb.ListCall) (*clusterpb.ListResult, error) {
 	part, err := l.listHere(ctx, queryFrom(c))
 	if err != nil {

@@ -22,8 +22,8 @@ import (
 // storedReads is how many records are read in parallel.
 const storedReads = 32
 
-// listStored returns, in order, the first transfers of some shards that match a query: one more
-// than its limit if there are more.
+// listStored returns, in order, the first transfers of some shards that match a query. It returns
+// up to one more than the query's limit.
 func (l *lister) listStored(ctx context.Context, shards []int, q index.Query) ([]*record.Snapshot, *errcode.Error) {
 	ids, ended, err := l.storedIDs(ctx, shards, &q)
 	if err != nil {
@@ -46,8 +46,8 @@ func (l *lister) listStored(ctx context.Context, shards []int, q index.Query) ([
 	return out, nil
 }
 
-// addStored reads records, adds those that match a query to a page, and returns the first of them:
-// one more than the limit if there are more.
+// addStored reads records and adds those that match a query to a page. It returns the start of the
+// page, up to one more than the query's limit.
 func (l *lister) addStored(ctx context.Context, page []*record.Snapshot, ids []string, q *index.Query) ([]*record.Snapshot, *errcode.Error) {
 	found := make([]*record.Snapshot, len(ids))
 	group, ctx := errgroup.WithContext(ctx)
@@ -75,8 +75,8 @@ func (l *lister) addStored(ctx context.Context, page []*record.Snapshot, ids []s
 	return page[:min(len(page), q.Limit+1)], nil
 }
 
-// storedIDs returns the transfers of some shards: ended are those whose summaries match a query, in
-// its order, and ids those without a verified summary.
+// storedIDs returns the transfers of some shards. ended has the transfers whose summaries match the
+// query, in the query's order; ids has the transfers without a verified summary.
 func (l *lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (ids, ended []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()
@@ -119,7 +119,7 @@ func (l *lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (i
 	return ids, ended, nil
 }
 
-// readStored returns a transfer as recorded. One with an invalid record is shown as failed.
+// readStored returns a transfer as recorded. A transfer with an invalid record is shown as failed.
 func (l *lister) readStored(ctx context.Context, id string) (snap *record.Snapshot, err *errcode.Error) {
 	defer func() {
 		if cause := recover(); cause != nil {

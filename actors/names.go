@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// This file has the names of the internal packages that a node needs.
+// This file re-exports the names from internal packages that a node needs.
 
 // setRequests gives System its methods for groups and tasks.
 type setRequests = sets.Requests
@@ -29,7 +29,7 @@ type (
 	Cursor = index.Cursor
 	// Order is the order of a list.
 	Order = index.Order
-	// Ended are transfers whose records need not be read at once.
+	// Ended holds the transfers whose records need not be read immediately.
 	Ended = index.Ended
 	// End describes the end of a transfer for the Meter.
 	End = job.End
@@ -39,7 +39,7 @@ type (
 	Group = sets.Group
 	// Task is a task as users see it.
 	Task = sets.Task
-	// TaskActions are what tasks act on.
+	// TaskActions provides the operations that tasks execute.
 	TaskActions = sets.Actions
 	// CommandResult is how a command of a task ended.
 	CommandResult = sets.CommandResult
@@ -86,7 +86,7 @@ func NextEpoch(ctx context.Context, store storage.RecordStore, node string) (uin
 	return ownership.NextEpoch(ctx, store, node)
 }
 
-// WokenLease returns a copy of an idle lease that a living node answers with a renewal.
+// WokenLease returns a copy of an idle lease that prompts a live node to renew the lease.
 func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(lease) }
 
 // NormalizeTraceparent returns the canonical form of a traceparent header, "" if it is invalid.
@@ -95,5 +95,6 @@ func NormalizeTraceparent(header string) string { return tracing.Normalize(heade
 // Uses reports whether a transfer reads from or writes to a scheme with a property.
 func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool { return places.Uses(spec, has) }
 
-// IsOtherServer reports whether the settings name another S3 server than the one where a transfer began.
+// IsOtherServer reports whether the settings name a different S3 server than the one where a
+// transfer began.
 func IsOtherServer(begun, wanted string) bool { return places.IsOtherServer(begun, wanted) }

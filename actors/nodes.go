@@ -32,15 +32,15 @@ const drainPoll = 200 * time.Millisecond
 // roleWait is how long Cordon waits for the topology to show the new role.
 const roleWait = 2 * time.Second
 
-// Alive returns once the actors of this node answer, whether or not it reaches the state store
-// and other nodes.
+// Alive returns once the actors of this node respond, whether or not the node can reach the state
+// store and other nodes.
 func (na *nodeAdmin) Alive(ctx context.Context) error {
 	_, err := na.statusHere(ctx, "")
 	return err
 }
 
-// Nodes returns all members with their numbers of transfers. These are missing for a member that
-// does not answer.
+// Nodes returns all members with their transfer counts. The counts are missing for a member that
+// does not respond.
 func (na *nodeAdmin) Nodes(ctx context.Context) ([]NodeStatus, error) {
 	r := na.routes.Load()
 	if r == nil {
@@ -73,8 +73,8 @@ func (na *nodeAdmin) fillStatus(ctx context.Context, n *NodeStatus) {
 	}
 }
 
-// Cordon moves everything from a node to others and gives it nothing new, or ends that, and a
-// drain as well.
+// Cordon moves all work from a node to other nodes and assigns it no new work. If cordoned is
+// false, Cordon ends a cordon or a drain.
 func (na *nodeAdmin) Cordon(ctx context.Context, name string, cordoned bool) (NodeStatus, error) {
 	if err := na.assign(ctx, name, ownership.Role{Cordoned: cordoned}); err != nil {
 		return NodeStatus{}, err

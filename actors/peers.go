@@ -17,7 +17,7 @@ import (
 // Peers sends requests to other nodes. Implementations must be safe for concurrent use and must
 // return when ctx ends.
 type Peers interface {
-	// Call sends a request to a member and returns its answer. An error that wraps
+	// Call sends a request to a member and returns the response. An error that wraps
 	// ErrNotCarriedOut means that the member did nothing; after any other error the outcome is
 	// unknown.
 	Call(ctx context.Context, to Member, kind string, body []byte) ([]byte, error)
@@ -50,7 +50,7 @@ const (
 	kindCreateWithAccount = "create-with-account"
 )
 
-// callPeer sends a request to a member and decodes its answer into res.
+// callPeer sends a request to a member and decodes the response into res.
 func callPeer(ctx context.Context, peers Peers, to Member, kind string, req, res proto.Message) error {
 	body, err := proto.Marshal(req)
 	if err != nil {
@@ -66,8 +66,8 @@ func callPeer(ctx context.Context, peers Peers, to Member, kind string, req, res
 	return nil
 }
 
-// Serve answers a request of another member. It returns an error if the request is invalid or of
-// an unknown kind; other errors are part of the answer.
+// Serve handles a request from another member. It returns an error if the request is invalid or of
+// an unknown kind; other errors are part of the response.
 func (s *System) Serve(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	switch kind {
 	case kindCreate, kindCreateWithAccount:

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Readers of a download with random access request pieces from the node that fetches it. So the
-// node knows which bytes they need, and can deliver some that are not recorded yet.
+// Random-access readers of a download request pieces from the node that fetches the download. The
+// node thus learns which bytes the readers need, and can deliver bytes that are not recorded yet.
 
 const (
 	// pieceSize is the largest size of a piece.
@@ -37,7 +37,7 @@ func (sh *sharer) piece(ctx context.Context, node string, call *clusterpb.PieceC
 	return res, sh.call(ctx, to, kindPiece, call, res)
 }
 
-// servePiece answers a request for a download of this node.
+// servePiece handles a request for a piece of a download on this node.
 func (sh *sharer) servePiece(ctx context.Context, c *clusterpb.PieceCall) (*clusterpb.PieceResult, error) {
 	if c.GetLeaves() {
 		sh.readers.Leave(c.GetId(), c.GetReader())

@@ -20,9 +20,10 @@ import (
 // recountAfter is how long a node relies on a count of the waiting transfers of a namespace.
 const recountAfter = time.Second
 
-// queueQuota limits the waiting transfers of namespaces. A node asks all nodes for their counts, and
-// adds what it creates itself. The limit is therefore exact for calls to one node; calls to other nodes
-// are noticed after recountAfter. Nothing is written to the store.
+// queueQuota limits the number of waiting transfers per namespace. A node requests the counts of
+// all nodes, and adds the transfers that it creates itself. The limit is therefore exact for calls
+// to one node; calls to other nodes are noticed after recountAfter. Nothing is written to the
+// store.
 type queueQuota struct {
 	*router
 	// summary returns the numbers for the namespace of its context.
@@ -33,7 +34,7 @@ type queueQuota struct {
 
 // backlog is a node's estimate of the waiting transfers of a namespace.
 type backlog struct {
-	// turn is held to use waiting and counted.
+	// turn guards waiting and counted.
 	turn    *semaphore.Weighted
 	waiting int
 	counted time.Time
@@ -44,8 +45,8 @@ type backlog struct {
 	exactCounts atomic.Int64
 }
 
-// reserve makes room for a new transfer, or fails with errcode.Quota. The caller must call done when
-// the transfer has been created or refused.
+// reserve reserves quota for a new transfer, or fails with errcode.Quota. The caller must call done
+// when the transfer has been created or rejected.
 func (q *queueQuota) reserve(ctx context.Context, id string) (done func(), err error) {
 	ns := namespace.Of(id)
 	settings, _ := q.cfg.Namespaces.Lookup(ns)
@@ -80,7 +81,7 @@ func (q *queueQuota) count(ctx context.Context, ns string) (waiting int, err err
 	return waiting, err
 }
 
-// reserve reports whether another transfer is within the limit; then done must be called.
+// reserve reports whether one more transfer is within the limit. If so, the caller must call done.
 func (b *backlog) reserve(ctx context.Context, limit int, count func() (int, error)) (bool, error) {
 	countsBefore := b.exactCounts.Load()
 	if err := b.turn.Acquire(ctx, 1); err != nil {
@@ -108,7 +109,8 @@ func (b *backlog) done() {
 	b.creating.Release(1)
 }
 
-// estimate counts again. Transfers that are created meanwhile may count twice.
+// estimate recounts the waiting transfers. Transfers that are created meanwhile may be counted
+// twice.
 func (b *backlog) estimate(count func() (int, error)) error {
 	began, inProgress := time.Now(), int(b.inProgress.Load())
 	n, err := count()
@@ -118,7 +120,8 @@ func (b *backlog) estimate(count func() (int, error)) error {
 	return err
 }
 
-// countExactly counts again when no creation is in progress, so that no call is refused on an estimate.
+// countExactly recounts while no creation is in progress, so that no call is rejected because of an
+// estimate.
 func (b *backlog) countExactly(ctx context.Context, count func() (int, error)) error {
 	if err := b.creating.Acquire(ctx, math.MaxInt64); err != nil {
 		return err
@@ -128,8 +131,9 @@ func (b *backlog) countExactly(ctx context.Context, count func() (int, error)) e
 	return b.estimate(count)
 }
 
-// ownWork is the engine as tasks and warm sets use it. The transfers that they create count as waiting,
-// but are not refused: the work has been accepted before, and nobody is there to repeat the call.
+// ownWork is the engine as tasks and warm sets use it. Their transfers count as waiting, but are
+// never rejected by the quota, because the work was already accepted and no client would repeat the
+// call.
 type ownWork struct{ *System }
 
 // Create is [System.Create] without the limit of waiting transfers.

@@ -5,21 +5,21 @@ import (
 	"time"
 )
 
-// window is over how many seconds a rate is taken.
+// window is the number of seconds over which a rate is averaged.
 const window = 5
 
-// rateMeter counts bytes by the second. The zero value is ready, and safe for concurrent
-// use.
+// rateMeter counts bytes per second. The zero value is ready to use and safe for concurrent use.
 type rateMeter struct {
 	mu sync.Mutex
-	// seconds are the last ones and the one that runs, each at its time modulo length.
+	// seconds holds the most recent seconds and the current one, indexed by time modulo the array
+	// length.
 	seconds [window + 1]second
 }
 
-// second is how much passed in one second since 1970.
+// second is the byte count for one second of Unix time.
 type second struct{ at, bytes int64 }
 
-// add counts bytes that pass now.
+// add counts n bytes for the current second.
 func (m *rateMeter) add(n int64) {
 	now := time.Now().Unix()
 	m.mu.Lock()
@@ -31,7 +31,7 @@ func (m *rateMeter) add(n int64) {
 	s.bytes += n
 }
 
-// perSecond is the mean over the last five seconds that are over.
+// perSecond returns the mean over the last five complete seconds.
 func (m *rateMeter) perSecond() int64 {
 	now := time.Now().Unix()
 	m.mu.Lock()

@@ -23,15 +23,15 @@ import (
 	"godwit/transfer/request"
 )
 
-// A result is kept for longer than the record of its transfer. The token that is stored with it has a
-// hash of the request, by which the same request finds it again.
+// A result outlives the record of its transfer. The token stored with the result contains a hash of
+// the request, so that an identical request recognizes the result.
 
 // hashSize is the length of the hash of a request in bytes.
 const hashSize = 9
 
 // newNonce returns the nonce of a new transfer, which ends with the hash of its request. The hash
-// has a key, because everybody who may read the result can read its token, and the URL may contain
-// a password.
+// is keyed, because every reader of the result can read its token, and the URL may contain a
+// password.
 func (cr *creator) newNonce(spec *request.Spec) string {
 	m := hmac.New(sha256.New, cr.cfg.ResultKey)
 	m.Write([]byte(spec.Identity()))
@@ -52,7 +52,7 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there stor
 		return false
 	}
 	if !locator.SchemeOf(t.Spec.Source).IsStore() {
-		// Servers are not asked: whoever wants to know calls FindResult.
+		// No server is queried here; callers that need that check use FindResult.
 		t.FindResult(asDestination(there), remote.Response{}, content.Validator{})
 		return true
 	}
@@ -64,10 +64,11 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there stor
 	return true
 }
 
-// FindResult returns the completed download whose result is at the destination of a spec and is
-// what the source has now; nil if the content must be downloaded. With adopt, a destination without
-// a record is accepted as [current.Policy] says, and is recorded as a skipped transfer with the id
-// of the spec, so that later calls compare versions. The spec must come from request.Normalize.
+// FindResult returns the completed download whose result is at the destination of spec and matches
+// the source's current content. It returns nil if the content must be downloaded. With adopt, a
+// destination without a record is accepted according to [current.Policy], and is recorded as a
+// skipped transfer with the id of the spec, so that later calls compare versions. The spec must
+// come from request.Normalize.
 func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
 	if e := cr.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return nil, e
@@ -114,11 +115,11 @@ func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool
 }
 
 // lastDownloadsPage is how many transfers lastDownload lists at a time. The first is nearly always
-// the one.
+// the match.
 const lastDownloadsPage = 4
 
-// lastDownload returns the newest completed download to the destination of a spec that remembers a
-// version, or nil.
+// lastDownload returns the newest completed download that has the destination of spec and a
+// recorded version, or nil.
 func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*record.Snapshot, error) {
 	q := Query{
 		Namespace: namespace.Of(spec.ID),

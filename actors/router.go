@@ -46,20 +46,21 @@ const (
 	maxBackoff = 400 * time.Millisecond
 )
 
-// recordFallbackDelay is how long a transfer is searched before its record is shown.
+// recordFallbackDelay is how long the router looks for a transfer's owner before it returns the
+// stored record.
 const recordFallbackDelay = time.Second
 
 // routes is a topology with the proposed owner of each shard.
 type routes struct {
 	topology Topology
 	proposed []string
-	// alone: the node has no cluster. cordoned: it starts nothing new, although there is no other
-	// node.
+	// alone is set if the node has no cluster. cordoned is set if the node starts no new work
+	// although there is no other node.
 	alone, cordoned bool
 }
 
-// SetTopology sets the members of the cluster. A node with peers must get it before the first
-// request, and after each change.
+// SetTopology sets the members of the cluster. On a node with peers, it must be called before the
+// first request and after each change.
 func (s *System) SetTopology(t Topology) {
 	self := t.Member(s.cfg.Node)
 	s.setRoutes(&routes{
@@ -104,7 +105,7 @@ func (rt *router) owner(id string) (Member, *errcode.Error) {
 	if owner == ownership.Nobody {
 		return freeFor(r, id)
 	}
-	// A member that is dead or unknown according to gossip may still answer.
+	// A member that is dead or unknown according to gossip may still respond.
 	m := r.topology.Member(owner.Node)
 	if m == nil || m.Incarnation != owner.Incarnation {
 		m = rt.nodes.Member(owner)
@@ -125,8 +126,8 @@ func freeFor(r *routes, id string) (Member, *errcode.Error) {
 	return Member{}, e
 }
 
-// Request sends a request to the owner of a transfer. It retries requests that were not carried
-// out, and those that may be repeated, until RouteTimeout.
+// Request sends a request to the owner of a transfer. Until RouteTimeout, it retries requests that
+// were not executed or are safe to repeat.
 func (rt *router) Request(ctx context.Context, msg message.ForTransfer) (*message.Result, error) {
 	retryCtx, cancel := context.WithTimeout(ctx, rt.cfg.RouteTimeout)
 	defer cancel()
@@ -148,8 +149,8 @@ func (rt *router) Request(ctx context.Context, msg message.ForTransfer) (*messag
 	}
 }
 
-// deleted reports whether a deletion fails because the entity does not exist: then an earlier
-// attempt has deleted it.
+// deleted reports whether a deletion failed because the entity does not exist, which means that an
+// earlier attempt deleted it.
 func deleted(msg message.ForTransfer, err *errcode.Error) bool {
 	switch msg := msg.(type) {
 	case *message.Command:
@@ -170,7 +171,7 @@ func isRead(msg message.ForTransfer) bool {
 	return false
 }
 
-// fromStore returns a transfer as recorded, if no node answers for it.
+// fromStore returns a transfer as recorded, for use when no node responds for it.
 func (rt *router) fromStore(ctx context.Context, id string, why *errcode.Error) (*message.Result, error) {
 	rec, err := rt.records.Read(ctx, id)
 	if err != nil {
@@ -179,9 +180,9 @@ func (rt *router) fromStore(ctx context.Context, id string, why *errcode.Error) 
 	return &message.Result{Snapshot: rec.Snapshot(), Reasons: []string{why.Message}}, nil
 }
 
-// mayRetry reports whether a request may be repeated after an error. If a command may have been
-// carried out, it is not repeated with an ETag, which would not match any more, or if it appends
-// headers, which would be there twice.
+// mayRetry reports whether a request may be repeated after an error. A command that may have been
+// executed is not repeated if it has an ETag, which would no longer match, or if it appends
+// headers, which would be duplicated.
 func (rt *router) mayRetry(msg message.ForTransfer, err *errcode.Error) bool {
 	if rt.cfg.Peers == nil || rt.closed.Load() {
 		return false
@@ -235,7 +236,7 @@ func (rt *router) local(ctx context.Context, msg message.ForTransfer) *message.R
 	return res
 }
 
-// askFor is ask for an answer of one type.
+// askFor is like ask, but expects a response of type R.
 func askFor[R any](ctx context.Context, rt *router, to *actor.PID, msg any) (R, error) {
 	return message.AnswerAs[R](rt.ask(ctx, to, msg))
 }
@@ -246,7 +247,7 @@ func (rt *router) remote(ctx context.Context, to Member, msg message.ForTransfer
 	var err error
 	if isRead(msg) {
 		var cancel context.CancelFunc
-		// Its record can be read instead.
+		// The transfer's record can be read instead.
 		ctx, cancel = context.WithTimeout(ctx, recordFallbackDelay)
 		defer cancel()
 	}

@@ -13,18 +13,19 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Summary has numbers about one namespace in the whole cluster.
+// Summary holds cluster-wide statistics for one namespace.
 type Summary struct {
-	// Transfers has counts by status, Attention those of transfers that need a user, by error
-	// code.
+	// Transfers counts transfers by status. Attention counts the transfers that need user action,
+	// by error code.
 	Transfers, Attention map[string]int
-	// Received and Sent are in bytes a second.
+	// Received and Sent are in bytes per second.
 	Received, Sent int64
-	// Complete: every shard was counted, and no count rests on an unverified summary.
+	// Complete reports whether every shard was counted and no count is based on an unverified
+	// summary.
 	Complete bool
 }
 
-// summaryTimeout is the timeout for the answer of a node.
+// summaryTimeout is the timeout for a node's response.
 const summaryTimeout = time.Second
 
 // Summary returns the sum of the numbers of all nodes for the namespace of ctx.
@@ -71,7 +72,7 @@ func sum(results []*clusterpb.StatusResult) Summary {
 	return out
 }
 
-// statusOf returns the numbers of a node for one namespace, or for all if ns is "".
+// statusOf returns the counts of a node for one namespace, or for all if ns is "".
 func (na *nodeAdmin) statusOf(ctx context.Context, m Member, ns string) (*clusterpb.StatusResult, error) {
 	if m.Name == na.cfg.Node {
 		return na.statusHere(ctx, ns)

@@ -14,17 +14,18 @@ import (
 	"godwit/transfer/tree"
 )
 
-// Syncs is the door to the syncs of all nodes. It is safe for concurrent use. The states that it
-// returns contain secrets, and its errors are *errcode.Error.
+// Syncs provides access to the syncs of all nodes. It is safe for concurrent use. The states that
+// it returns contain secrets, and its errors are *errcode.Error.
 type Syncs struct {
 	router   *router
 	requests *setRequests
 }
 
-// Syncs returns the door to the syncs.
+// Syncs returns the API for syncs.
 func (s *System) Syncs() Syncs { return Syncs{s.router, s.setRequests} }
 
-// place returns the node that has an id, "" if none has, and the number of nodes that take work.
+// place returns the node that owns an id, or "" if there is none, and the number of nodes that
+// accept work.
 func (rt *router) place(id string) (node string, nodes int) {
 	if r := rt.routes.Load(); r != nil {
 		for i := range r.topology.Members {
@@ -119,7 +120,7 @@ func (s Syncs) Cancel(ctx context.Context, name string) (*tree.State, error) {
 	return s.ask(ctx, name, message.OpCancel)
 }
 
-// Approve carries out the deletions that the last run has held. Unless run is 0, it must be the
+// Approve executes the deletions that the last run held back. Unless run is 0, it must be the
 // number of the last run.
 func (s Syncs) Approve(ctx context.Context, name string, run int64) (*tree.State, error) {
 	return s.requests.AskSync(ctx, name, message.OpApprove, &recordpb.SyncCall{ApprovedRun: run})
@@ -135,7 +136,8 @@ func (s Syncs) pagesOf(state *tree.State) *pages.Store {
 	return pages.Open(s.router.cfg.Pages, pages.Prefix(state.Spec.Name, state.Created))
 }
 
-// entries yields what read yields for the state of a sync whose last run has ended.
+// entries calls read with the state of a sync whose last run has ended, and yields the resulting
+// entries.
 func (s Syncs) entries(ctx context.Context, name string, read func(*tree.State) (iter.Seq2[[]tree.Entry, error], error)) iter.Seq2[[]tree.Entry, error] {
 	return func(yield func([]tree.Entry, error) bool) {
 		state, err := s.Get(ctx, name)

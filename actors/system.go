@@ -26,8 +26,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The actor registry has 1024 maps; with the library's default of 32 parts each they would
-// dominate the start of a node.
+// The actor registry has 1024 maps. With the library's default of 32 partitions per map, creating
+// them would dominate a node's startup time.
 func init() { cmap.SHARD_COUNT = 1 }
 
 // System is the supervision tree of one node. Its methods are safe for
@@ -41,7 +41,7 @@ type System struct {
 	comparer *comparer
 	sharer   *sharer
 	links    *linkKeeper
-	// lists lists what all nodes have.
+	// lists serves lists across all nodes.
 	lists *lister
 	// hub delivers changes of transfers to watchers.
 	hub *watch.Hub
@@ -49,12 +49,13 @@ type System struct {
 	pool   *owner.Pool
 	lease  ownership.LeaseConfig
 	failed chan error
-	// closing makes a second Stop harmless, which would panic in the library.
+	// closing guards against a second Stop, which would panic in the library.
 	closing sync.Once
 }
 
 // Start starts the actors and returns once the node has its lease. The store must have passed its
-// probe. A node without peers knows all its transfers then; one with peers waits for SetTopology.
+// probe. When Start returns, a node without peers knows all its transfers; a node with peers waits
+// for SetTopology.
 func Start(ctx context.Context, cfg Config) (*System, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -108,7 +109,8 @@ func newSystem(cfg Config) *System {
 		},
 		Renewal: cfg.LeaseRenewal, Timeout: cfg.LeaseTimeout,
 		Records: cfg.Records, Write: unguarded.WriteOnce, Guard: guard, Logger: cfg.Logger,
-		// The table of owners is read then, too: one wake-up of an idle node for both.
+		// The owner table is refreshed at each renewal, so that an idle node wakes up only once for
+		// both.
 		OnChanged: cfg.OnSelfChanged, OnRenewed: func() { s.owners.Refresh() }, OnFailed: func(err error) { s.fail(record.AsError(err)) },
 	}
 	ownership.SetTimeout(s.lease.Lease, cfg.LeaseTimeout)
@@ -164,8 +166,8 @@ func (s *System) fail(err error) {
 // has failed.
 func (s *System) Failed() <-chan error { return s.failed }
 
-// Stop stops all transfers gracefully: running ones are halted and recorded, so that the next
-// owner can continue them at once. The lease is released last.
+// Stop stops all transfers gracefully. Running transfers are halted and recorded, so that the next
+// owner can resume them immediately. The lease is released last.
 func (s *System) Stop(ctx context.Context) error {
 	if s.cfg.Brief {
 		s.deleteExpired(ctx)
@@ -184,8 +186,8 @@ func (s *System) Stop(ctx context.Context) error {
 // flushTimeout bounds the wait for a slow store when summaries are written at a stop.
 const flushTimeout = time.Second
 
-// flushSummaries writes the summaries of records that have just ended in large numbers, so that
-// the next owners need not read them.
+// flushSummaries writes summaries if many records have just ended, so that the next owners need not
+// read those records.
 func (s *System) flushSummaries(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
@@ -194,7 +196,7 @@ func (s *System) flushSummaries(ctx context.Context) {
 	}
 }
 
-// shutdown ends all actors, the transfers' without any record.
+// shutdown stops all actors. Transfer actors stop without writing their records.
 func (s *System) shutdown() {
 	s.closing.Do(func() {
 		s.closed.Store(true)
@@ -209,8 +211,8 @@ func (s *System) shutdown() {
 	})
 }
 
-// Command applies one of the command events. With an etag, it is refused unless
-// that is the current one.
+// Command applies a command event. If etag is set, the command is rejected unless etag is the
+// transfer's current ETag.
 func (s *System) Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error) {
 	switch ev := ev.(type) {
 	case transfer.Purge:
@@ -238,8 +240,8 @@ func (s *System) List(ctx context.Context, q Query) (Page, error) {
 	return s.lists.List(ctx, q)
 }
 
-// awaitRecords returns when this node has read the records that a query concerns, however many
-// it has left unread until now: timeouts are for nodes that do not answer.
+// awaitRecords waits until this node has read the records that a query covers, however many are
+// still unread. Timeouts apply only to nodes that do not respond.
 func (s *System) awaitRecords(ctx context.Context, q Query) error {
 	if s.cfg.Ended == nil {
 		return nil
@@ -248,20 +250,20 @@ func (s *System) awaitRecords(ctx context.Context, q Query) error {
 	return err
 }
 
-// Members are all transfers that name a group, those that have ended included, wherever
-// they are. It fails while some are on their way between nodes.
+// Members returns all transfers of a group on all nodes, including those that have ended. It fails
+// while some of them move between nodes.
 func (s *System) Members(ctx context.Context, of record.Address) ([]message.Member, *errcode.Error) {
 	return s.lists.Members(ctx, of)
 }
 
-// Entities are the ids of up to limit groups or tasks of a kind in the namespace of ctx after one, of
-// all nodes, in order.
+// Entities returns the sorted ids of up to limit groups or tasks of a kind, starting after the
+// given id. It covers the namespace of ctx on all nodes.
 func (s *System) Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error) {
 	return s.lists.Entities(ctx, kind, after, limit)
 }
 
-// atLeast passes only records of a level on: the runtime reports every message
-// to an actor that has just ended.
+// atLeast drops log records below a level, because the runtime logs every message to an actor that
+// has just stopped.
 type atLeast struct {
 	level slog.Level
 	slog.Handler

@@ -3,11 +3,11 @@ package actors
 import "godwit/cluster/placement"
 
 type (
-	// Topology is who is in the cluster.
+	// Topology lists the members of the cluster.
 	Topology = placement.Topology
-	// Member is one node of it.
+	// Member is one node of a cluster.
 	Member = placement.Member
-	// MemberState is how the node that asks sees another.
+	// MemberState is the state of a member as seen by the local node.
 	MemberState = placement.State
 )
 
@@ -19,16 +19,16 @@ const (
 	MemberDead     = placement.Dead
 )
 
-// NodeStatus is a member with what it runs.
+// NodeStatus describes a member and its work.
 type NodeStatus struct {
 	Member
-	// Shards is how many it owns; Running and Queued count its transfers.
+	// Shards is the number of shards that the node owns; Running and Queued count its transfers.
 	Shards, Running, Queued int
-	// Load is what it has last reported, nil for nothing.
+	// Load is the node's last reported load, or nil.
 	Load *placement.Load
 }
 
-// alone is the topology of a node that has no others.
+// alone returns the topology of a node without a cluster.
 func alone(cfg *Config) Topology {
 	return Topology{Version: 1, Members: []Member{{
 		Name: cfg.Node, Incarnation: cfg.Incarnation, State: MemberAlive, Version: cfg.Version, APIAddr: cfg.APIAddr,

@@ -28,10 +28,10 @@ const maxWarmSets = 100
 
 var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
 
-// CreateWarmSet creates a warm set in the namespace of ctx, or finds the one with the same settings.
-// The spec has a plain name. Replace changes the
-// settings of an existing set. Secret signs deliveries of a webhook if neither the caller nor the
-// set has a secret; used reports that.
+// CreateWarmSet creates a warm set in the namespace of ctx, or returns the existing set with the
+// same settings. The spec has a plain name. With replace, the settings of an existing set are
+// changed. If neither the caller nor the set has a webhook secret, secret signs the deliveries and
+// used is true.
 func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
 	spec, e := warm.Normalize(spec)
 	if e != nil {
@@ -124,7 +124,7 @@ func (s *System) DeleteWarmSet(ctx context.Context, name string) error {
 	return err
 }
 
-// serveTouch handles the report of a node of an earlier release that it has changed a warm set.
+// serveTouch handles a notification that a node of an earlier release has changed a warm set.
 func (s *System) serveTouch(ctx context.Context, c *clusterpb.GetCall) (*clusterpb.Empty, error) {
 	name := strings.TrimPrefix(c.GetId(), record.WarmPrefix)
 	return &clusterpb.Empty{}, sets.Ask(ctx, s, warmAddress(name), message.OpResume, &clusterpb.Empty{}, nil)

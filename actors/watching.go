@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Watch follows the named transfers, or all if there are none, without an end. It must
-// be closed.
+// Watch follows the named transfers, or all transfers if ids is empty, indefinitely. The caller
+// must close the Watch.
 func (s *System) Watch(ids []string) *watch.Watch { return s.hub.Watch(ids) }
 
 // Read streams the result of a transfer, see [watch.Hub.Read].
@@ -26,12 +26,12 @@ func (s *System) Read(ctx context.Context, id string, r watch.ReadOptions) (io.R
 	return s.hub.Read(ctx, id, r)
 }
 
-// Describe says what the content of a download is, see [watch.Hub.Describe].
+// Describe describes the content of a download; see [watch.Hub.Describe].
 func (s *System) Describe(ctx context.Context, id string, pausedTimeout time.Duration) (watch.Content, error) {
 	return s.hub.Describe(ctx, id, pausedTimeout)
 }
 
-// watching is what the hub needs to know.
+// watching returns the configuration of the hub.
 func (s *System) watching(cfg Config) watch.Config {
 	out := watch.Config{
 		Get: func(ctx context.Context, id string) (*record.Snapshot, error) {
@@ -54,7 +54,7 @@ func (s *System) watching(cfg Config) watch.Config {
 	return out
 }
 
-// watchedPage is how many transfers are read at a time for those who watch all.
+// watchedPage is how many transfers are read at a time for watchers of all transfers.
 const watchedPage = 100
 
 // pages returns a function that reads all transfers in the namespace of its context, page by page.

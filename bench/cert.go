@@ -9,11 +9,10 @@ import (
 	"path/filepath"
 )
 
-// certificate are the PEM files of the TLS origin; tools are told to trust
-// certFile.
+// certificate holds the PEM files of the TLS origin. Tools are configured to trust certFile.
 type certificate struct{ certFile, keyFile string }
 
-// makeCertificate writes one for 127.0.0.1, that of Go's test servers.
+// makeCertificate writes the certificate of Go's test servers, which is valid for 127.0.0.1.
 func makeCertificate(dir string) (certificate, error) {
 	c := certificate{certFile: filepath.Join(dir, "cert.pem"), keyFile: filepath.Join(dir, "key.pem")}
 	server := httptest.NewTLSServer(nil)

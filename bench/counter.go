@@ -23,31 +23,29 @@ const (
 // burst is how many bytes the counting origin sends at once.
 const burst = 256 << 10
 
-// farBurst is the same for one connection of an origin that is far away.
+// farBurst replaces burst for one connection of a distant origin.
 const farBurst = 32 << 10
 
-// counter is an origin that makes its content, counts the bytes it serves and
-// can change the content. It answers as nginx does for a file: ranges, strong
-// ETag, Last-Modified, conditions.
+// counter is an origin that generates its content, counts the bytes it serves and can change the
+// content. It responds as nginx does for a file, with ranges, a strong ETag, Last-Modified and
+// conditional requests.
 type counter struct {
 	server *http.Server
 	addr   string
 	limit  *rate.Limiter
 	size   int64
-	// delay is how long each answer takes to begin. With one the rate is that of each
-	// connection.
+	// delay is the time before each response. If it is set, the rate applies to each connection.
 	delay time.Duration
 
 	mu      sync.Mutex // guards all below
 	current webtest.Content
 	served  int64
-	// reached is closed when served comes to goal; nil when nobody waits.
+	// reached is closed when served reaches goal. It is nil if there is no waiter.
 	goal    int64
 	reached chan struct{}
 }
 
-// startCounter serves size bytes under every path, at so many bytes a second
-// over all connections.
+// startCounter serves size bytes under every path, at bytesPerSecond across all connections.
 func startCounter(ctx context.Context, size, bytesPerSecond int64) (*counter, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -67,8 +65,8 @@ func startCounter(ctx context.Context, size, bytesPerSecond int64) (*counter, er
 
 func (c *counter) stop() { c.server.Close() } //nolint:errcheck // the run is over
 
-// reset begins a run: the first version, nothing served; the channel is closed
-// when goal bytes have been served.
+// reset starts a run with the first version of the content and a byte count of zero. The returned
+// channel is closed when goal bytes have been served.
 func (c *counter) reset(goal int64) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +81,7 @@ func (c *counter) change() {
 	c.current.Generation = after
 }
 
-// content is what is served now.
+// content returns the current content.
 func (c *counter) content() webtest.Content {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,10 +21,9 @@ const serveDiscardFlag = "serve-discard-s3"
 // discardAddrVariable names the address that the discarding server listens on.
 const discardAddrVariable = "BENCH_DISCARD_ADDR"
 
-// discard is an S3 server that keeps the sizes and metadata of objects and
-// drops their bytes: it costs as little as a server can, so that what is
-// measured is the client. It checks no signature and no checksum, and obeys
-// If-None-Match.
+// discard is an S3 server that keeps the sizes and metadata of objects and drops their bytes. It
+// does as little work as possible, so that benchmarks measure the client. It checks neither
+// signatures nor checksums, and honors If-None-Match.
 type discard struct {
 	mu sync.Mutex // guards all below
 	// objects is by "/bucket/key", uploads by id.
@@ -33,7 +32,7 @@ type discard struct {
 	serial  int
 }
 
-// stored is what is kept of an object.
+// stored holds the size and metadata of an object.
 type stored struct {
 	size   int64
 	etag   string
@@ -66,7 +65,7 @@ func serveDiscard(ctx context.Context) error {
 	return nil
 }
 
-// ServeHTTP implements http.Handler for the calls that uploading takes.
+// ServeHTTP implements http.Handler for the calls that uploads need.
 func (d *discard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	size, err := io.Copy(io.Discard, r.Body)
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// makeFile writes a content and flushes it to disk. It is an hour old: where a time is all
-// that tells versions apart, godwit takes no chances with what is younger than a minute.
+// makeFile writes content to a file and flushes it to disk. The file is backdated by an hour,
+// because godwit does not trust a time less than a minute old when only the time distinguishes
+// versions.
 func makeFile(path string, c webtest.Content) error {
 	f, err := os.Create(path)
 	if err != nil {
@@ -41,7 +42,7 @@ func makeSparseFile(path string, size int64) error {
 	return nil
 }
 
-// holds fails unless a file has exactly this content.
+// holds returns an error unless the file has exactly this content.
 func holds(path string, c webtest.Content) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -54,14 +55,14 @@ func holds(path string, c webtest.Content) error {
 	return nil
 }
 
-// smallName and smallContent are those of the i-th small file.
+// smallName and smallContent return the name and the content of the i-th small file.
 func smallName(i int) string { return fmt.Sprintf("small-%05d.bin", i) }
 
 func smallContent(i int, size int64) webtest.Content {
 	return webtest.Content{Seed: uint64(i), Generation: 1, Size: size}
 }
 
-// eachSmall does something with count small files of size bytes in a folder.
+// eachSmall calls do for each of count small files of size bytes in a folder.
 func eachSmall(dir string, count int, size int64, do func(path string, c webtest.Content) error) error {
 	for i := range count {
 		if err := do(filepath.Join(dir, smallName(i)), smallContent(i, size)); err != nil {

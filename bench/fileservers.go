@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// sshServer is a distant sshd, and what is needed to log in.
+// sshServer is a distant sshd with its login credentials.
 type sshServer struct {
 	*server
 	relay *relay
-	// user is ours; key and knownHosts are files.
+	// user is the current user; key and knownHosts are file paths.
 	user, key, knownHosts, fingerprint string
 }
 
-// startSSH serves the whole machine to us, with a round trip time.
+// startSSH serves this machine's file system to the current user, with the given round-trip time.
 func startSSH(ctx context.Context, program, dir string, rtt time.Duration) (*sshServer, error) {
 	addr, err := freeAddr()
 	if err != nil {
@@ -55,7 +55,7 @@ func startSSH(ctx context.Context, program, dir string, rtt time.Duration) (*ssh
 	return s, s.introduce(ctx, hostKey+".pub")
 }
 
-// introduce writes down by which key the server is known.
+// introduce records the server's host key.
 func (s *sshServer) introduce(ctx context.Context, hostKey string) error {
 	key, err := os.ReadFile(hostKey)
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *sshServer) base(folder string) string {
 	return "sftp://" + s.user + "@" + s.relay.addr() + folder + "/"
 }
 
-// ftpServer serves a folder to everybody.
+// ftpServer serves a folder to any client.
 type ftpServer struct {
 	*server
 	addr string
@@ -121,7 +121,7 @@ seccomp_sandbox=NO
 	return &ftpServer{s, addr}, err
 }
 
-// startFileServers starts those that are installed and that rows want.
+// startFileServers starts the file servers that are installed and that the selected rows need.
 func (s *stage) startFileServers(ctx context.Context, o options) (err error) {
 	if program := s.programs["sshd"]; program != "" && wants(o.rows, "sftp", true) {
 		if s.ssh, err = startSSH(ctx, program, s.path("logs"), o.rtt); err != nil {
@@ -138,7 +138,7 @@ func (s *stage) startFileServers(ctx context.Context, o options) (err error) {
 	return nil
 }
 
-// fileServerRows are those of protocols that are not HTTP.
+// fileServerRows returns the rows for protocols other than HTTP.
 func fileServerRows() []row {
 	return []row{
 		{

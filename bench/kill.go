@@ -14,8 +14,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// killTools go on with a download that was interrupted, each in the way its
-// manual says.
+// killTools returns tools that resume an interrupted download, each as its manual describes.
 func killTools() []tool {
 	return []tool{
 		{"godwit get", []string{"godwit"}, func(p programs, j job) []string {
@@ -40,15 +39,15 @@ func killTools() []tool {
 	}
 }
 
-// revival is what became of a download that was killed and started again.
+// revival is the outcome of a download that was killed and restarted.
 type revival struct {
 	// firstBytes and secondBytes are what the origin served to each process.
 	firstBytes, secondBytes int64
-	// outcome says how the second process ended and what it left.
+	// outcome describes the exit and the result of the second process.
 	outcome string
 }
 
-// compareKills writes one table: the file unchanged, and changed at the kill.
+// compareKills writes one table with two cases: the file is unchanged, or it changes at the kill.
 func compareKills(ctx context.Context, o options, s *stage, w io.Writer) error {
 	origin, err := startCounter(ctx, o.killSize*mib, o.killRate*mib)
 	if err != nil {
@@ -80,8 +79,8 @@ func compareKills(ctx context.Context, o options, s *stage, w io.Writer) error {
 	return nil
 }
 
-// reviveAll does every round of one tool. A round that could not be carried out
-// is an outcome like others.
+// reviveAll runs all rounds of one tool. A round that could not be executed is reported as an
+// outcome too.
 func reviveAll(ctx context.Context, o options, s *stage, origin *counter, t tool, change bool) []revival {
 	var all []revival
 	for round := range o.rounds {
@@ -146,7 +145,7 @@ func killAt(ctx context.Context, c command, half <-chan struct{}) error {
 	return err
 }
 
-// judge puts exit and result of the second process in words.
+// judge describes the exit and the result of the second process.
 func judge(exit error, path string, want uint64, size int64) (string, error) {
 	end := "exit 0"
 	if exit != nil {
@@ -164,8 +163,7 @@ func judge(exit error, path string, want uint64, size int64) (string, error) {
 	return end + ", file " + verdict, err
 }
 
-// compare says what a result is made of, of which the content of one generation is
-// right.
+// compare describes the content of a result. Only the content of generation want is correct.
 func compare(f io.Reader, want uint64, size int64) (string, error) {
 	right, other, total := 0, 0, int64(0)
 	for block := make([]byte, webtest.BlockSize); ; {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// describeMachine says on what was measured, for the head of a report.
+// describeMachine describes this machine for the header of a report.
 func describeMachine() string {
 	return fmt.Sprintf("%d processors, %s/%s, %s, %s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version(), time.Now().Format(time.DateOnly))
 }
@@ -19,7 +19,7 @@ func describeMachine() string {
 // versionNumber is the first thing in a text that looks like a version.
 var versionNumber = regexp.MustCompile(`v?\d+\.\d+(\.\d+)?[-.\w]*`)
 
-// versions says of which versions the programs are.
+// versions returns the versions of the programs.
 func (p programs) versions(ctx context.Context) string {
 	var list []string
 	for name, path := range p {
@@ -29,7 +29,7 @@ func (p programs) versions(ctx context.Context) string {
 	return strings.Join(list, ", ")
 }
 
-// versionOf asks a program for its version; "" when it does not say.
+// versionOf returns the version that a program reports, or "".
 func versionOf(ctx context.Context, name, path string) string {
 	args := []string{"--version"}
 	if name == "nginx" {

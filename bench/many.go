@@ -20,7 +20,7 @@ const (
 	manyNodes = 3
 	// manyList is how many transfers one command creates.
 	manyList = 10_000
-	// ticks is how many of the kernel's units of CPU time are a second.
+	// ticks is the number of kernel CPU time units per second.
 	ticks = 100
 )
 
@@ -31,8 +31,8 @@ type cluster struct {
 	addresses [manyNodes][3]string
 }
 
-// measureMany writes what very many queued transfers cost a cluster: to create and to keep
-// them, to take over those of a node that dies, and to start with them.
+// measureMany reports the cost of very many queued transfers in a cluster: creating them, keeping
+// them, taking them over from a dead node, and starting up with them.
 func measureMany(ctx context.Context, o options, s *stage, w io.Writer) error {
 	c := &cluster{stage: s}
 	for i := range c.addresses {
@@ -94,7 +94,7 @@ func (c *cluster) start(ctx context.Context) error {
 	return c.await(ctx, 0)
 }
 
-// create has the first node make transfers that wait for tomorrow.
+// create creates transfers on the first node that are scheduled to start tomorrow.
 func (c *cluster) create(ctx context.Context, transfers int) error {
 	for n := 0; n < transfers; n += manyList {
 		var list bytes.Buffer
@@ -128,7 +128,7 @@ func (c *cluster) stop() {
 	}
 }
 
-// await returns when the first node says that the cluster knows so many transfers.
+// await waits until the first node reports the given number of transfers in the cluster.
 func (c *cluster) await(ctx context.Context, transfers int) error {
 	again := time.NewTicker(100 * time.Millisecond)
 	defer again.Stop()
@@ -144,7 +144,8 @@ func (c *cluster) await(ctx context.Context, transfers int) error {
 	}
 }
 
-// known is how many transfers the cluster has, -1 while some nodes do not know theirs.
+// known returns the number of transfers in the cluster, or -1 while some nodes have not loaded
+// their transfers.
 func (c *cluster) known(ctx context.Context) (n int) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.addresses[0][0]+"/v1/summary", http.NoBody)
 	if err != nil {
@@ -169,7 +170,7 @@ func (c *cluster) known(ctx context.Context) (n int) {
 	return n
 }
 
-// cpu is the time that each node has used, in seconds; 0 of one that has ended.
+// cpu returns the CPU time of each node in seconds, or 0 for a node that has exited.
 func (c *cluster) cpu() (used [manyNodes]float64) {
 	for i, node := range c.nodes {
 		if fields := strings.Fields(c.proc(node, "stat")); len(fields) > 14 {
@@ -183,7 +184,7 @@ func (c *cluster) cpu() (used [manyNodes]float64) {
 	return used
 }
 
-// memory is that of all nodes, in MiB.
+// memory returns the total memory of all nodes, in MiB.
 func (c *cluster) memory() (total int) {
 	for _, node := range c.nodes {
 		if _, rest, found := strings.Cut(c.proc(node, "status"), "VmRSS:"); found {
@@ -196,7 +197,7 @@ func (c *cluster) memory() (total int) {
 	return total
 }
 
-// proc reads what the kernel says of a node, "" when it has ended.
+// proc reads a /proc file of a node. It returns "" if the node has exited.
 func (c *cluster) proc(node *server, name string) string {
 	if node == nil {
 		return ""

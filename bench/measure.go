@@ -12,30 +12,29 @@ import (
 	"time"
 )
 
-// sample is what one run of a command took.
+// sample holds the measurements of one run of a command.
 type sample struct {
 	wall time.Duration
-	// cpu is user and system time of the process and of those it waited for.
+	// cpu is the user and system time of the process and of the children that it waited for.
 	cpu time.Duration
-	// rss is the peak of resident memory in bytes, of the largest of them.
+	// rss is the peak resident memory of the largest of these processes, in bytes.
 	rss int64
 	// relayed is how many bytes went through the relay.
 	relayed int64
 }
 
-// command is a process to run: program, arguments and what the environment
-// has besides ours.
+// command is a process to run, with its program, arguments and additional environment variables.
 type command struct {
 	argv []string
 	env  []string
 	dir  string
 }
 
-// errTail is how much of what a failed command wrote is shown, in bytes.
+// errTail is how many bytes of a failed command's output are shown.
 const errTail = 500
 
-// measure runs a command to its end. A command that fails, or is not done in
-// time, is an error with the end of what it wrote.
+// measure runs a command to completion. If the command fails or times out, the error includes the
+// end of its output.
 func measure(ctx context.Context, c command) (sample, error) {
 	var output tail
 	cmd := c.prepare(ctx, &output)
@@ -52,8 +51,8 @@ func measure(ctx context.Context, c command) (sample, error) {
 	return s, nil
 }
 
-// prepare makes the process: in a group of its own, so that all of it can be
-// killed.
+// prepare creates the command in its own process group, so that it can be killed with all its
+// children.
 func (c command) prepare(ctx context.Context, output io.Writer) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
 	cmd.Env = append(os.Environ(), c.env...)
@@ -85,5 +84,5 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String is what was kept, on one line.
+// String returns the kept bytes on one line.
 func (t *tail) String() string { return strings.Join(strings.Fields(string(t.kept)), " ") }

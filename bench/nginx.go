@@ -9,7 +9,7 @@ import (
 	"text/template"
 )
 
-// cappedRate is what the capped origin gives one connection, in bytes a second.
+// cappedRate is the capped origin's rate per connection, in bytes per second.
 const cappedRate = "20m"
 
 // nginxSettings fill nginxConfig.
@@ -17,8 +17,8 @@ type nginxSettings struct {
 	Dir, Files, Plain, TLS, Capped, Cert, Key, Rate string
 }
 
-// nginxConfig serves one folder of files three ways. Requests a connection are
-// not limited: a tool shall not be slowed by having to connect again.
+// nginxConfig serves one folder in three ways. The number of requests per connection is unlimited,
+// so that reconnecting does not slow a tool down.
 var nginxConfig = template.Must(template.New("nginx").Parse(`
 daemon off;
 user root;

@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// options are what a run is asked to do.
+// options holds the settings of a run.
 type options struct {
 	// scenario is "speed", "kill", "read" or "many".
 	scenario string
-	// rows and tools select; empty selects all. A tool is selected by a part of
-	// its name.
+	// rows and tools select the rows and tools to run; an empty list selects all. A tool is
+	// selected by a substring of its name.
 	rows, tools []string
 	// rounds is how often each command is measured.
 	rounds int
@@ -23,19 +23,18 @@ type options struct {
 	warmup bool
 	// scale multiplies the sizes of the speed scenario.
 	scale float64
-	// dir is where the work folder is made; keep leaves it there.
+	// dir is where the work folder is created; keep preserves the folder after the run.
 	dir  string
 	keep bool
 	// rtt is the round trip of the distant origin.
 	rtt time.Duration
 	// timeout bounds one command.
 	timeout time.Duration
-	// killSize in MiB and killRate in MiB a second are those of the origin of the kill
-	// scenario.
+	// killSize (MiB) and killRate (MiB per second) configure the origin of the kill scenario.
 	killSize, killRate int64
-	// godwit is a binary to measure instead of one that is built.
+	// godwit is a binary to measure instead of building one.
 	godwit string
-	// transfers is how many the many scenario has.
+	// transfers is the number of transfers in the "many" scenario.
 	transfers int
 	// serveDiscard is set in the process that is the discarding S3 server.
 	serveDiscard bool
@@ -106,8 +105,7 @@ func fields(list string) []string {
 	return out
 }
 
-// wants tells whether a name is among the selected ones; exact compares whole
-// names.
+// wants reports whether a name is selected. With exact, whole names are compared.
 func wants(selected []string, name string, exact bool) bool {
 	return len(selected) == 0 || slices.ContainsFunc(selected, func(s string) bool {
 		return s == name || !exact && strings.Contains(name, s)

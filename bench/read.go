@@ -24,7 +24,7 @@ const (
 	seekLength = mib
 )
 
-// seekTimes are how long reads took to their first byte, and in all.
+// seekTimes holds the time to first byte and the total time of reads.
 type seekTimes struct{ first, all []time.Duration }
 
 func (t *seekTimes) cells() []string {
@@ -34,8 +34,8 @@ func (t *seekTimes) cells() []string {
 	return []string{ms(median(t.first, half)), ms(t.first[len(t.first)-1]), ms(median(t.all, half))}
 }
 
-// compareReads writes how fast a download can be read while it runs, and what that costs
-// the download.
+// compareReads reports how fast a running download can be read, and how much the reads slow the
+// download.
 func compareReads(ctx context.Context, o options, s *stage, w io.Writer) error {
 	size := max(int64(readSize*o.scale), 64*mib)
 	origin, err := startCounter(ctx, size, readRate)
@@ -120,8 +120,8 @@ func (r *reading) begin(ctx context.Context, id string) error {
 	return r.run(ctx, "get", r.source, "file://"+r.files+"/"+id, "--id", id, "--random-access", "--detach")
 }
 
-// download takes the time of a whole download, with a read a second if times are wanted,
-// and counts what was served beyond the content.
+// download times a whole download, with one read per second if times is not nil. It also counts the
+// bytes served in excess of the content size.
 func (r *reading) download(ctx context.Context, id string, times *seekTimes) (took time.Duration, twice int64, err error) {
 	r.origin.reset(r.size)
 	began := time.Now()
@@ -164,8 +164,7 @@ func (r *reading) seekMissing(ctx context.Context, times *seekTimes) error {
 	return nil
 }
 
-// seekRclone reads at random through rclone's cache, while somebody else reads from the
-// start.
+// seekRclone reads at random through rclone's cache, while another reader reads from the start.
 func seekRclone(ctx context.Context, s *stage, r *reading, times *seekTimes) error {
 	addr, err := freeAddr()
 	if err != nil {
@@ -195,8 +194,8 @@ func seekRclone(ctx context.Context, s *stage, r *reading, times *seekTimes) err
 	return r.seekThrough(ctx, url, seeks, times)
 }
 
-// seekThrough reads at random, n times. What comes sooner than the origin could send it
-// was there, and does not count.
+// seekThrough makes n random reads. A read that returns sooner than the origin could respond found
+// data that was already fetched, and is not counted.
 func (r *reading) seekThrough(ctx context.Context, url string, n int, times *seekTimes) error {
 	for range n {
 		var once seekTimes
@@ -210,7 +209,7 @@ func (r *reading) seekThrough(ctx context.Context, url string, n int, times *see
 	return nil
 }
 
-// seek reads at a random place, and compares.
+// seek reads at a random offset and verifies the bytes.
 func (r *reading) seek(ctx context.Context, url string, times *seekTimes) error {
 	offset := rand.Int64N(r.size - seekLength)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)

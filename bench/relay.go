@@ -11,20 +11,19 @@ import (
 )
 
 const (
-	// firstWindow is what a new connection may have in flight, in bytes: ten
-	// segments (RFC 6928).
+	// firstWindow is the initial window of a connection, in bytes: ten segments (RFC 6928).
 	firstWindow = 10 * 1460
-	// fullWindow is what it may have in flight in the end: half of the 6 MiB
-	// receive buffer that Linux allows, which is what it advertises.
+	// fullWindow is the maximum window. Linux allows a receive buffer of 6 MiB and advertises half
+	// of it.
 	fullWindow = 3 << 20
-	// relayChunk is the most that is read at once, in bytes.
+	// relayChunk is the maximum size of one read, in bytes.
 	relayChunk = 64 << 10
 )
 
-// relay is a distant network: it forwards connections to target and delays
-// both directions by half of the round trip time. A connection's window begins
-// small and doubles each round trip, as in slow start, up to fullWindow; nothing
-// is lost. What waits is bounded, so a slow reader slows the writer.
+// relay simulates a distant network. It forwards connections to target and delays each direction by
+// half the round-trip time. A connection's window begins small and doubles each round trip, as in
+// slow start, up to fullWindow; no data is lost. The queue is bounded, so a slow reader slows the
+// writer.
 type relay struct {
 	listener net.Listener
 	target   string
@@ -32,7 +31,7 @@ type relay struct {
 	conns    sync.WaitGroup
 	ctx      context.Context
 	cancel   context.CancelFunc
-	// sent counts the bytes that were put on the way, whether or not anybody read them.
+	// sent counts the bytes that were sent, whether or not they were read.
 	sent atomic.Int64
 }
 
@@ -90,18 +89,18 @@ func (r *relay) forward(near net.Conn) {
 	both.Wait()
 }
 
-// packet is bytes under way.
+// packet holds bytes in transit.
 type packet struct {
 	data []byte
 	due  time.Time
 }
 
-// room is how many bytes may be under way: it grows with what has arrived. Half of a
-// window is in one direction: the other half is acknowledgements on their way back,
-// which are not modelled singly.
+// room returns how many bytes may be in transit, which grows with the delivered bytes. Only half of
+// a window is data; the other half represents returning acknowledgements, which are not modelled
+// individually.
 func room(delivered int64) int64 { return min(firstWindow+delivered, fullWindow) / 2 }
 
-// oneWay copies from src to dst, later by half a round trip.
+// oneWay copies from src to dst with a delay of half a round trip.
 func (r *relay) oneWay(dst, src net.Conn) {
 	packets, arrived := make(chan packet, 1024), make(chan struct{}, 1)
 	var delivered atomic.Int64

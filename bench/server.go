@@ -14,7 +14,7 @@ import (
 const (
 	// startPatience is how long a server may take to accept connections.
 	startPatience = 20 * time.Second
-	// stopPatience is how long one may take to end before it is killed.
+	// stopPatience is how long a server may take to exit before it is killed.
 	stopPatience = 5 * time.Second
 )
 
@@ -26,8 +26,8 @@ type server struct {
 	log   *os.File
 }
 
-// startServer starts a process and waits until addr accepts connections. What
-// it writes goes to a file of the folder logs.
+// startServer starts a process and waits until addr accepts connections. The output goes to a file
+// in the folder logs.
 func startServer(ctx context.Context, name, addr, logs string, c command) (*server, error) {
 	log, err := os.Create(filepath.Join(logs, name+".log"))
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 // row is one comparison: a job that several tools do.
 type row struct {
 	name, title string
-	// size is that of the file, or of each of count files of a batch.
+	// size is the size of the file, or of each of the count files of a batch.
 	size  int64
 	count int
 	// sparse files are all zeros and take no space at the origin.
@@ -33,8 +33,8 @@ type row struct {
 	// onRequest rows run only when -row names them.
 	onRequest bool
 	tools     func() []tool
-	// base is the URL of the origin's folder, with a slash at the end.
-	// It is "" where server, the program that serves it, is not installed.
+	// base returns the URL of the origin's folder, with a trailing slash. It returns "" if the
+	// program named by server is not installed.
 	base   func(s *stage) string
 	server string
 	// target is where S3 results go; nil means disk.
@@ -43,7 +43,7 @@ type row struct {
 	origin func(s *stage) *s3Target
 }
 
-// rows are those of the speed scenario, in the order of the report.
+// rows returns the rows of the speed scenario, in the order of the report.
 func rows() []row {
 	plain := func(s *stage) string { return "http://" + s.origin.plain + "/" }
 	return append([]row{
@@ -108,10 +108,10 @@ func (r row) scaled(factor float64) row {
 	return r
 }
 
-// isSmall tells that a run takes milliseconds, most of them whatever the size.
+// isSmall reports whether a run takes only milliseconds, mostly independent of the size.
 func (r row) isSmall() bool { return r.bytes() <= mib }
 
-// hasSmallFiles tells that the number of files counts, not their bytes.
+// hasSmallFiles reports whether the number of files matters more than their size.
 func (r row) hasSmallFiles() bool { return r.count > 0 && r.size < mib }
 
 // bytes is how much one run moves.
@@ -139,18 +139,18 @@ func compareSpeed(ctx context.Context, o options, s *stage, w io.Writer) error {
 	return nil
 }
 
-// result is what a tool came to in one row.
+// result holds the measurements of one tool in one row.
 type result struct {
 	tool    string
 	samples []sample
-	// failed are runs that ended in an error or left something wrong.
+	// failed has the errors of runs that failed or left a wrong result.
 	failed []error
 	// missing is a program that is not installed.
 	missing string
 }
 
-// run measures every tool in every round. The order is turned by one each
-// round, so that no tool always follows the same other.
+// run measures every tool in every round. The order rotates by one each round, so that no tool
+// always has the same predecessor.
 func (r row) run(ctx context.Context, o options, s *stage) ([]*result, error) {
 	if r.target != nil && r.target(s) == nil || r.origin != nil && r.origin(s) == nil {
 		return []*result{{tool: "all", missing: "versitygw"}}, nil
@@ -204,8 +204,8 @@ func (r *result) add(took sample, err error) {
 	r.samples = append(r.samples, took)
 }
 
-// stageFiles makes what the row serves and returns the job without the places of a
-// run.
+// stageFiles creates the files that the row serves and returns the job without the paths of a
+// particular run.
 func (r row) stageFiles(s *stage) (job, error) {
 	j := job{
 		base: r.base(s), name: r.name + ".bin", out: s.path("out"), state: s.path("state"), cert: s.cert.certFile, ssh: s.ssh,
@@ -233,8 +233,8 @@ func (r row) stageFiles(s *stage) (job, error) {
 	return j, err
 }
 
-// once runs one tool in empty folders and checks what it left. Dirty pages of
-// the runs before are written out first, not on its time.
+// once runs one tool in empty folders and checks its result. Dirty pages of earlier runs are
+// flushed before the measurement starts.
 func (r row) once(ctx context.Context, o options, s *stage, t tool, j job) (sample, error) {
 	for _, dir := range []string{j.out, j.state} {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)); err != nil {

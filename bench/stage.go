@@ -30,8 +30,8 @@ type stage struct {
 	closers []func()
 }
 
-// newStage makes the work folder, finds or builds the programs and starts the
-// servers of the scenario. The caller closes it, also after an error.
+// newStage creates the work folder, finds or builds the programs and starts the servers of the
+// scenario. The caller must close the stage, even after an error.
 func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 	s := &stage{log: log}
 	dir, err := os.MkdirTemp(o.dir, "godwit-bench-")
@@ -57,7 +57,7 @@ func newStage(ctx context.Context, o options, log io.Writer) (*stage, error) {
 
 func (s *stage) path(name string) string { return filepath.Join(s.dir, name) }
 
-// godwitBinary builds godwit as it is released, or takes the one that is given.
+// godwitBinary builds godwit as for a release, or returns the binary given in the options.
 func godwitBinary(ctx context.Context, o options, dir string) (string, error) {
 	if o.godwit != "" {
 		return filepath.Abs(o.godwit)
@@ -71,7 +71,7 @@ func godwitBinary(ctx context.Context, o options, dir string) (string, error) {
 	return path, nil
 }
 
-// startServers starts what the selected rows talk to.
+// startServers starts the servers that the selected rows need.
 func (s *stage) startServers(ctx context.Context, o options) (err error) {
 	if s.programs["nginx"] == "" {
 		return errors.New("nginx is not installed: it is the origin of every row")
@@ -116,12 +116,12 @@ func (s *stage) remove(keep bool) {
 	}
 }
 
-// note tells the person who waits.
+// note prints a progress message.
 func (s *stage) note(format string, args ...any) {
 	fmt.Fprintf(s.log, strings.TrimSuffix(format, "\n")+"\n", args...)
 }
 
-// progress tells what one run came to.
+// progress prints the result of one run.
 func (s *stage) progress(row string, round int, name string, took sample, err error) {
 	if err != nil {
 		s.note("%s: round %d: %s: %v", row, round+1, name, err)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// median is the middle value, or the mean of the two middle ones; 0 of none.
+// median returns the middle value, or the mean of the two middle values. It returns 0 if there are
+// no values.
 func median[T cmp.Ordered](values []T, mean func(a, b T) T) T {
 	var none T
 	if len(values) == 0 {
@@ -22,7 +23,7 @@ func median[T cmp.Ordered](values []T, mean func(a, b T) T) T {
 	return mean(sorted[middle-1], sorted[middle])
 }
 
-// medianSample takes the median of each quantity by itself.
+// medianSample returns the median of each quantity separately.
 func medianSample(samples []sample) sample {
 	var walls, cpus []time.Duration
 	var rss, relayed []int64
@@ -35,7 +36,7 @@ func medianSample(samples []sample) sample {
 
 func halfway[T ~int64](a, b T) T { return a + (b-a)/2 }
 
-// megabytesPerSecond is a rate in 10^6 bytes a second; 0 for no time.
+// megabytesPerSecond returns a rate in 10^6 bytes per second, or 0 if wall is 0.
 func megabytesPerSecond(bytes int64, wall time.Duration) float64 {
 	if wall <= 0 {
 		return 0
@@ -59,7 +60,7 @@ type table struct {
 
 func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
 
-// String is Markdown; all but the first column are set to the right.
+// String returns the table as Markdown. All columns but the first are right-aligned.
 func (t *table) String() string {
 	var b strings.Builder
 	line := func(cells []string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }

@@ -24,7 +24,7 @@ const (
 type s3Target struct {
 	*server
 	endpoint string
-	// folder is where the bucket's objects lie, "" when they are dropped.
+	// folder is where the bucket's objects are stored, or "" if they are discarded.
 	folder string
 }
 
@@ -67,8 +67,8 @@ func startVersity(ctx context.Context, program, dir, logs string) (*s3Target, er
 	return &s3Target{server: s, endpoint: "http://" + addr, folder: folder}, nil
 }
 
-// check compares what a run left under key with what was served, and removes
-// it. Of a server that discards only the size can be compared.
+// check compares the object at key with the served content, and removes the object. With the
+// discarding server, only the size can be compared.
 func (t *s3Target) check(ctx context.Context, key string, want webtest.Content) error {
 	if t.folder != "" {
 		path := filepath.Join(t.folder, key)
@@ -85,7 +85,7 @@ func (t *s3Target) check(ctx context.Context, key string, want webtest.Content) 
 	return err
 }
 
-// ask sends one unsigned request for an object and returns the answer's header.
+// ask sends one unsigned request for an object and returns the response header.
 func (t *s3Target) ask(ctx context.Context, method, key string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

@@ -8,20 +8,19 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// job is one thing to do, with the places a run may use.
+// job is one task for a tool, with the paths that a run may use.
 type job struct {
-	// url is what to fetch: base, which ends in a slash, and name.
+	// url is the URL to fetch. It consists of base, which ends in a slash, and name.
 	url, base, name string
 	// out is an empty folder for results, dest the result's path in it.
 	out, dest string
-	// state is an empty folder for whatever else the tool keeps; it is its home.
+	// state is an empty folder for the tool's other files, and is its home directory.
 	state string
-	// cert is the PEM file of the origin's authority.
+	// cert is the PEM file of the origin's CA.
 	cert string
 	// lists are input files of the batch row by tool.
 	lists map[string]string
-	// content is what is fetched, source where it lies on the disk: what the row put
-	// sends.
+	// content is the content to fetch. source is its path on disk, which the row "put" uploads.
 	content webtest.Content
 	source  string
 	// target and key say where in S3 the result goes.
@@ -34,17 +33,16 @@ type job struct {
 // tool is one way of doing a job.
 type tool struct {
 	name string
-	// needs are the programs it is made of.
+	// needs lists the programs that the tool requires.
 	needs []string
-	// command builds what is run from the paths of programs and the job.
+	// command builds the command line from the program paths and the job.
 	command func(p programs, j job) []string
 }
 
 // programs are paths by name.
 type programs map[string]string
 
-// find looks for programs on PATH and where go install puts them; what is
-// missing is left out.
+// find looks for programs on PATH and in the directory of go install. Missing programs are omitted.
 func find(names ...string) programs {
 	found := make(programs)
 	home, _ := os.UserHomeDir()
@@ -74,8 +72,8 @@ func shell(script string, args ...string) []string {
 	return append([]string{"sh", "-c", script, "sh"}, args...)
 }
 
-// environment gives a tool a home without configuration, the authority of the
-// TLS origin where it reads it from the environment, and the S3 server.
+// environment returns a tool's environment: a home directory without configuration, the CA of the
+// TLS origin for tools that read it from there, and the S3 server.
 func environment(j job) []string {
 	env := []string{
 		"HOME=" + j.state, "XDG_CONFIG_HOME=" + j.state, "XDG_DATA_HOME=" + j.state, "XDG_STATE_HOME=" + j.state,

@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// batchTools fetch many files in one batch, so many at a time.
+// batchTools returns tools that fetch many files in one batch, with the given parallelism.
 func batchTools(parallel int) []tool {
 	n := strconv.Itoa(parallel)
 	curl := []string{"-q", "-sSf", "-Z", "--parallel-max", n, "-K"}
@@ -38,7 +38,7 @@ func batchTools(parallel int) []tool {
 	}
 }
 
-// parallelTools fetch 64 files at a time; godwit does so in a node with as many slots.
+// parallelTools returns tools that fetch 64 files at a time. godwit uses a node with 64 slots.
 func parallelTools() []tool {
 	script := `"$1" serve --slots 64 --data-dir "$2" --file-root "$3" --egress-allow 127.0.0.0/8 --api-addr 127.0.0.1:0 >"$2/address" &
 		node=$!
@@ -51,8 +51,8 @@ func parallelTools() []tool {
 	}}}, batchTools(64)[1:]...)
 }
 
-// listFormats are the lines of input files: for a URL, a name and the folder
-// that results go to.
+// listFormats has the functions that format a line of an input file from a URL, a name and the
+// output folder.
 var listFormats = map[string]func(url, name, out string) string{
 	"godwit": func(url, name, out string) string { return url + "\t" + filepath.Join(out, name) },
 	"curl": func(url, name, out string) string {

@@ -22,7 +22,7 @@ func fileTools() []tool {
 	}
 }
 
-// aria2 uses so many connections, on files of any size.
+// aria2 returns aria2 with the given number of connections, for files of any size.
 func aria2(connections int) tool {
 	n := strconv.Itoa(connections)
 	return tool{"aria2c -x" + n, []string{"aria2c"}, func(p programs, j job) []string {
@@ -40,8 +40,8 @@ func rcloneCopy(p programs, j job) []string {
 	}
 }
 
-// syncedTools are tools followed by what godwit does by itself: the result is
-// on the disk when the command ends.
+// syncedTools returns tools followed by a flush to disk, which godwit does automatically before its
+// command ends.
 func syncedTools() []tool {
 	synced := func(name, program, script string) tool {
 		return tool{name + " && sync", []string{program}, func(p programs, j job) []string {

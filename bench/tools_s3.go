@@ -33,8 +33,8 @@ func s3Tools() []tool {
 	}
 }
 
-// discardTools are s3Tools beside the least that can move bytes: a bare pipe,
-// unsigned, in one PUT. Only a server that checks nothing takes it.
+// discardTools returns s3Tools and a minimal baseline: a bare pipe into one unsigned PUT. Only a
+// server that checks nothing accepts that request.
 func discardTools() []tool {
 	return append(s3Tools(), tool{"curl piped into curl -T", []string{"curl"}, func(p programs, j job) []string {
 		script := `"$1" -q -sSf "$2" | "$1" -q -sSf -X PUT -H Expect: -T - "$3"`

@@ -19,16 +19,15 @@ import (
 
 const (
 	mib = 1 << 20
-	// quietEvery and quietFor: about a quarter of the time nothing strikes, so that
-	// what takes long is seen to end, and idle nodes are seen to be idle.
+	// quietEvery and quietFor leave about a quarter of the time free of faults, so that the run can
+	// observe long operations finishing and nodes being idle.
 	quietEvery = 60 * time.Second
 	quietFor   = 15 * time.Second
-	// settlePatience bounds how long all may take to end once nothing strikes any
-	// more.
+	// settlePatience limits how long all work may take to end after the last fault.
 	settlePatience = 3 * time.Minute
-	// wholeEvery: one of so many faults is one that wants all nodes.
+	// One in wholeEvery faults needs all nodes.
 	wholeEvery = 16
-	// sampleEvery is how often nodes are looked at.
+	// sampleEvery is the interval between samples of the nodes.
 	sampleEvery = 5 * time.Second
 	// atATime is how many lasting faults overlap at most.
 	atATime = 2
@@ -37,36 +36,34 @@ const (
 // storeLatency is how long a request to S3 takes in the same region.
 var storeLatency = proxy.Delay{Min: 30 * time.Millisecond, Max: 100 * time.Millisecond}
 
-// MixOptions say what a mix is made of. Zero values stand for its own.
+// MixOptions configures a mix. Zero values select the defaults.
 type MixOptions struct {
 	Binary string
 	// OldBinary is an earlier release that the nodes start with, "" for none.
 	OldBinary string
-	// Folder takes everything that is written, the history too.
+	// Folder receives all output, including the history.
 	Folder string
 	Nodes  int
-	// Store is "dir", "mixed" (state in a folder, results in S3, too), "s3", or
-	// "memory": like s3, but with a server in this process, which takes less of the
-	// machine.
+	// Store is "dir", "mixed" (state in a folder, results also in S3), "s3", or "memory". "memory"
+	// is like "s3", but uses an in-process server, which needs fewer resources.
 	Store string
-	// NearStore: a state store in S3 responds at once, and not after storeLatency.
+	// NearStore makes a state store in S3 respond immediately instead of after storeLatency.
 	NearStore bool
-	// Seed makes the harness decide the same again. What nodes do it does not
-	// decide, and so not which of them run when a decision is due.
+	// Seed makes the harness's decisions repeatable. It does not control the nodes' behavior, and
+	// so not which nodes are running when a decision is due.
 	Seed uint64
-	// Duration is how long nemeses strike; Pause the mean time between two.
+	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
-	// Faults ends the run before Duration when so many have struck; 0 is no limit.
+	// Faults ends the run before Duration after this many faults; 0 means no limit.
 	Faults int
-	// Transfers is how many are kept unfinished. Size is that of the greatest
-	// content, in bytes, Rate what an origin sends on one connection, in bytes a
-	// second.
+	// Transfers is the number of unfinished transfers to maintain. Size is the largest content
+	// size, in bytes. Rate is an origin's rate per connection, in bytes per second.
 	Transfers  int
 	Size, Rate int64
-	// Driver runs the nodes; nil is namespaces where they can be had and
-	// loopback elsewhere.
+	// Driver runs the nodes. If it is nil, network namespaces are used where available, and
+	// loopback otherwise.
 	Driver nodes.Driver
-	// Scenario narrows faults and load; its zero value is everything.
+	// Scenario restricts the faults and the load; the zero value selects everything.
 	Scenario Scenario
 	Logf     func(format string, args ...any)
 }
@@ -85,8 +82,7 @@ func (o MixOptions) withDefaults() MixOptions {
 	return o
 }
 
-// mix is a run in which random nemeses strike a cluster under a load of
-// everything that it does.
+// mix is a run in which random nemeses inject faults into a cluster under all kinds of load.
 type mix struct {
 	opts    MixOptions
 	rec     *history.Recorder
@@ -101,8 +97,8 @@ type mix struct {
 	closers []func()
 	began   time.Time
 
-	// guest is a node that joins and leaves again; calls is the last call to the store
-	// at which a node died. Only the goroutine that decides uses them.
+	// guest is a node that joins and leaves again; calls is the last store call at which a node was
+	// killed. Only the goroutine that chooses faults uses these fields.
 	guest *nodes.Node
 	calls int
 	// rollingOut is the binary that nodes are being upgraded to; the same goroutine uses it.
@@ -110,19 +106,19 @@ type mix struct {
 
 	mu    sync.Mutex // guards what follows
 	rules []*proxy.Rule
-	// held are the nodes that a nemesis has in hand.
+	// held has the nodes that a nemesis has reserved.
 	held map[*nodes.Node]bool
 	// active is how many lasting faults are under way.
 	active int
 	// faults are counted by kind, kills are processes that were killed.
 	faults map[string]int
 	kills  int
-	// failed is what keeps the run from going on.
+	// failed is the error that aborts the run.
 	failed error
 }
 
-// RunMix runs a mix to its end. The error tells why it could not go on; broken
-// promises are in the report.
+// RunMix runs a mix to its end. It returns an error if the run had to be aborted; broken promises
+// are in the report.
 func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	opts = opts.withDefaults()
 	m := &mix{opts: opts, held: map[*nodes.Node]bool{}, faults: map[string]int{}, rollingOut: opts.Binary}
@@ -153,14 +149,14 @@ func RunMix(ctx context.Context, opts MixOptions) (MixReport, error) {
 	return report, errors.Join(err, m.fault())
 }
 
-// fault is what a nemesis or the load could not go on with.
+// fault returns the error that stopped a nemesis or the load.
 func (m *mix) fault() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.failed
 }
 
-// fail remembers the first reason not to go on.
+// fail records the first error that aborts the run.
 func (m *mix) fail(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -178,7 +174,7 @@ func (m *mix) total() (n int) {
 	return n
 }
 
-// strikes has nemeses strike until the time is over, and heals.
+// strikes injects faults until the time is over, and then undoes them.
 func (m *mix) strikes(ctx context.Context) error {
 	dice := mathrand.New(mathrand.NewPCG(m.opts.Seed, 10))
 	table := m.able()
@@ -188,12 +184,12 @@ func (m *mix) strikes(ctx context.Context) error {
 	only := func(kind string) []Nemesis {
 		return slices.DeleteFunc(slices.Clone(table), func(n Nemesis) bool { return n.Kind != kind })
 	}
-	// What lasts is healed when the time is over.
+	// Lasting faults are undone when the time is over.
 	lasting, end := context.WithTimeout(ctx, m.opts.Duration)
 	defer end()
 	var going sync.WaitGroup
 	calm := quietEvery
-	// The first is a kill, so that no mix, however short, is without one.
+	// The first fault is a kill, so that even the shortest mix has one.
 	turn := only(history.FaultKill)
 	left := cmp.Or(m.opts.Faults, math.MaxInt)
 	for left > 0 && time.Since(m.began) < m.opts.Duration && m.fault() == nil {
@@ -224,7 +220,8 @@ func (m *mix) strikes(ctx context.Context) error {
 	return m.fault()
 }
 
-// decide has a random nemesis strike, another one if that cannot now.
+// decide plans a fault with a random nemesis, and tries a different nemesis if the fault is not
+// possible now.
 func (m *mix) decide(dice *mathrand.Rand, table []Nemesis) *strike {
 	for range 20 {
 		n := choose(dice, table)
@@ -236,7 +233,7 @@ func (m *mix) decide(dice *mathrand.Rand, table []Nemesis) *strike {
 	return nil
 }
 
-// choose is a random nemesis, each by its weight.
+// choose returns a random nemesis, chosen by weight.
 func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	sum := 0
 	for _, n := range table {
@@ -251,8 +248,7 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	return table[0] // never: at is below the sum
 }
 
-// perform makes a fault, lets it last, until lasting ends at most, and undoes it,
-// and records all of it.
+// perform injects a fault, holds it at most until lasting ends, undoes it, and records these steps.
 func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	overlaps := 1
 	if s.side {
@@ -271,7 +267,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	if err == nil && s.hold > 0 {
 		_ = nodes.Idle(lasting, s.hold) // healed in any case
 	}
-	// What was made is undone although the run ends.
+	// The fault is undone even if the run is ending.
 	healing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*nodes.StartPatience)
 	defer cancel()
 	if heal != nil {
@@ -301,7 +297,7 @@ func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	}
 }
 
-// isHeld tells whether a nemesis has a node in hand.
+// isHeld reports whether a nemesis has reserved the node.
 func (m *mix) isHeld(n *nodes.Node) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -326,8 +322,8 @@ func union(a, b []string) []string {
 	return slices.Compact(all)
 }
 
-// settle heals everything, and waits until all nodes are members and all
-// transfers and groups have ended, or should have.
+// settle undoes all faults. It then waits until all nodes are members and all transfers and groups
+// have ended, or until the time for that is over.
 func (m *mix) settle(ctx context.Context) error {
 	if m.links != nil {
 		if err := m.links.Heal(ctx); err != nil {
@@ -357,7 +353,7 @@ func (m *mix) settle(ctx context.Context) error {
 	return nil
 }
 
-// close ends everything, in the opposite order.
+// close stops everything in reverse order.
 func (m *mix) close() {
 	for i := len(m.closers) - 1; i >= 0; i-- {
 		m.closers[i]()

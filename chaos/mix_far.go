@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// mixFar takes uploads, in one request or in a session.
+// mixFar is a server that accepts uploads, in one request or in a session.
 type mixFar struct {
 	*webtest.Sink
 	folder  string
@@ -58,8 +58,7 @@ func (f *mixFar) write(c webtest.Content) error {
 	return nil
 }
 
-// describe makes a transfer an upload; every second one goes on where it was
-// interrupted.
+// describe turns a transfer into an upload. Every second upload is resumable.
 func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	t.Direction = pb.Transfer_UPLOAD
 	t.Source = &pb.Endpoint{Url: "file://" + f.path(j.content)}
@@ -70,8 +69,8 @@ func (f *mixFar) describe(j *mixJob, t *pb.Transfer) {
 	}
 }
 
-// look says how much has arrived under the name of a transfer, and what is wrong
-// with it.
+// look returns how many bytes have arrived under the name of a transfer, and any defect of the
+// content.
 func (f *mixFar) look(j *mixJob) (size int64, wrong string, there bool) {
 	o, there := f.Object("/" + j.id)
 	if there && (o.SHA256 != f.sums[j.content.Seed] || o.Size != j.content.Size) {

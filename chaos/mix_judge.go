@@ -11,12 +11,12 @@ import (
 	"godwit/chaos/history"
 )
 
-// MixReport is what became of a mix.
+// MixReport is the result of a mix.
 type MixReport struct {
 	Options MixOptions
 	Took    time.Duration
-	// Transfers were asked for, Ended counts them by how they ended, Verified are
-	// results that were read to their end, of so many Bytes.
+	// Transfers is the number of requested transfers, and Ended counts them by outcome. Verified is
+	// the number of results that were read in full, and Bytes is their total size.
 	Transfers, Verified int
 	Ended               map[string]int
 	Bytes               int64
@@ -28,7 +28,7 @@ type MixReport struct {
 	Verdicts []check.Verdict
 }
 
-// judge holds everything that was written down against what is promised.
+// judge checks the recorded history against the promises.
 func (m *mix) judge() (MixReport, error) {
 	r := MixReport{
 		Options: m.opts, Took: time.Since(m.began), Transfers: m.load.sum, Verified: m.load.verified, Bytes: m.load.bytes,
@@ -60,10 +60,10 @@ func (r *MixReport) Violations() (all []string) {
 	return all
 }
 
-// shownViolations is how many of each promise a text shows.
+// shownViolations is how many violations of each promise the text report shows.
 const shownViolations = 5
 
-// String is the report for a person.
+// String returns the human-readable report.
 func (r *MixReport) String() string {
 	var b strings.Builder
 	total := 0

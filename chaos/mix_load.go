@@ -22,16 +22,16 @@ const (
 	// connections one may have.
 	mixPart        = 5 * mib
 	mixConnections = 2
-	// mixWaste is what one fault may make one transfer fetch again: the parts in
-	// flight, and what lies in buffers.
+	// mixWaste is how many bytes one transfer may fetch again per fault: the parts in flight and
+	// the buffered bytes.
 	mixWaste = mixConnections*mixPart + 4*mib
 	// mixMemory is the most that a node may have resident, in bytes.
 	mixMemory = 512 * mib
-	// submitters is how many transfers are submitted at the same time, pageSize how
-	// many are asked for at once.
+	// submitters is how many transfers are submitted concurrently; pageSize is how many are listed
+	// per request.
 	submitters = 8
 	pageSize   = 1000
-	// callPatience bounds how long one call is tried again at other nodes.
+	// callPatience limits how long one call is retried on other nodes.
 	callPatience = 30 * time.Second
 )
 
@@ -41,7 +41,7 @@ type purpose string
 const (
 	mixDownload purpose = "download"
 	mixUpload   purpose = "upload"
-	// mixCondemned has an origin that knows nothing of it.
+	// mixCondemned is a download of content that the origin does not have.
 	mixCondemned purpose = "condemned"
 	// mixGrouped is a download in a transfer group, mixCompletion a completion group of
 	// several transfers.
@@ -49,34 +49,32 @@ const (
 	mixCompletion purpose = "completion"
 )
 
-// oneByOne is a transfer group whose members run one at a time. Others run as they
-// like.
+// oneByOne is a transfer group whose members run one at a time. Other groups have no such limit.
 const oneByOne = "queue-0"
 
-// mixJob is a transfer of a mix. Its fields do not change but for those below
-// mu.
+// mixJob is a transfer of a mix. Only the fields below mu change.
 type mixJob struct {
 	id      string
 	purpose purpose
 	content webtest.Content
 	whole   bool
-	// expect is the code that one fails with that is condemned.
+	// expect is the error code with which a condemned transfer fails.
 	expect string
-	// file tells that its result is a file, not an object.
+	// file is set if the result is a file rather than an object.
 	file              bool
 	group, completion string
-	// idle: it waits to be started.
+	// idle is set if the transfer waits to be started.
 	idle bool
 
 	mu sync.Mutex // guards what follows
-	// known tells that a node has accepted it.
+	// known is set once a node has accepted the transfer.
 	known bool
-	// last is the last status that was seen, final that it has ended and was looked
-	// at, gone that nobody accepted it.
+	// last is the last observed status. final is set once the transfer has ended and was checked.
+	// gone is set if no node accepted the transfer.
 	last        pb.Transfer_Status
 	shown       history.Transfer
 	final, gone bool
-	// there tells that its result was seen.
+	// there is set once the result has been seen.
 	there bool
 }
 
@@ -105,7 +103,7 @@ type mixLoad struct {
 type mixSet struct {
 	id      string
 	members []string
-	// enabled and ended tell how far it is.
+	// enabled and ended track the progress of the group.
 	enabled, ended bool
 	shown          history.Group
 }
@@ -119,7 +117,7 @@ func newMixLoad(m *mix) *mixLoad {
 	}
 }
 
-// stop ends the making of new transfers.
+// stop stops the creation of new transfers.
 func (l *mixLoad) stop() {
 	l.mu.Lock()
 	l.stopped = true
@@ -128,7 +126,7 @@ func (l *mixLoad) stop() {
 	l.working.Wait()
 }
 
-// all are the transfers that are not done with, in the order of their ids.
+// all returns the transfers that are still tracked, in id order.
 func (l *mixLoad) all() []*mixJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -153,7 +151,7 @@ func (l *mixLoad) open() []string {
 	return ids
 }
 
-// run makes transfers, and does to some of them what users do.
+// run creates transfers and applies user actions to some of them.
 func (l *mixLoad) run(ctx context.Context) {
 	for n := 0; nodes.Idle(ctx, 5*nodes.Glance) == nil; n++ {
 		l.mu.Lock()
@@ -199,7 +197,7 @@ func (l *mixLoad) another(ctx context.Context) {
 	}
 }
 
-// job decides what the next transfer is like.
+// job chooses the properties of the next transfer.
 func (l *mixLoad) job(p purpose) *mixJob {
 	l.mu.Lock()
 	l.serial++
@@ -223,7 +221,7 @@ func (l *mixLoad) job(p purpose) *mixJob {
 	return j
 }
 
-// start submits a transfer, beside others.
+// start submits a transfer concurrently with others.
 func (l *mixLoad) start(ctx context.Context, j *mixJob) {
 	l.mu.Lock()
 	l.jobs[j.id] = j
@@ -236,7 +234,7 @@ func (l *mixLoad) start(ctx context.Context, j *mixJob) {
 	})
 }
 
-// submit creates a transfer at one node after the other until one answers.
+// submit creates a transfer, trying each node in turn until one responds.
 func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	size := j.content.Size
 	if j.purpose == mixCondemned {
@@ -252,7 +250,7 @@ func (l *mixLoad) submit(ctx context.Context, j *mixJob) {
 	j.known, j.gone = err == nil, err != nil
 }
 
-// request is a transfer as it is asked for.
+// request returns the API message that creates a transfer.
 func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	retries := int32(1000) // faults are not to be a reason to give up
 	t := &pb.Transfer{
@@ -270,11 +268,11 @@ func (l *mixLoad) request(j *mixJob) *pb.Transfer {
 	return t
 }
 
-// file is where the result of a transfer to a file is.
+// file returns the path of the result of a download to a file.
 func (l *mixLoad) file(j *mixJob) string { return filepath.Join(nodes.Files(l.m.opts.Folder), j.id) }
 
-// say makes a call of the API, at one node after the other until one answers or
-// says no, and writes each try down.
+// say makes an API call, trying each node in turn until one responds or rejects the call. It
+// records each attempt.
 func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(context.Context, *nodes.Node) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, callPatience)
 	defer cancel()
@@ -300,7 +298,7 @@ func say[T any](ctx context.Context, l *mixLoad, call history.Call, ask func(con
 	}
 }
 
-// outcomeOfCall tells what is known of a call that ended with this error.
+// outcomeOfCall returns the outcome of a call that ended with err.
 func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if err == nil {
 		return history.OK, ""
@@ -309,7 +307,7 @@ func outcomeOfCall(call string, err error) (history.Outcome, string) {
 	if !errors.As(err, &refused) {
 		return history.Unknown, ""
 	}
-	// Who deletes is told so, too, if it was done by a try whose answer was lost.
+	// A delete also gets this error if an earlier attempt succeeded but its response was lost.
 	gone := call == "delete" && refused.Code == "transfer.not_found"
 	if gone || refused.Retryable || refused.Err != nil || refused.Code == client.CodeInternal {
 		return history.Unknown, refused.Code

@@ -13,14 +13,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// mixResults are objects as their store has them, past every proxy.
+// mixResults reads objects directly from their store, bypassing all proxies.
 type mixResults interface {
-	// open reads one; fs.ErrNotExist when there is none.
+	// open opens an object. It returns fs.ErrNotExist if there is none.
 	open(name string) (r io.ReadCloser, size int64, err error)
 	remove(name string) error
 }
 
-// fakeResults are those of an s3test.Fake.
+// fakeResults reads results from an s3test.Fake.
 type fakeResults struct{ endpoint string }
 
 func (f fakeResults) ask(method, name string) (*http.Response, error) {
@@ -55,8 +55,8 @@ func (f fakeResults) remove(name string) error {
 	return resp.Body.Close()
 }
 
-// folderResults are files: those of a versitygw, whose buckets are folders, and
-// those that are the results themselves.
+// folderResults reads results from files: either the objects of a versitygw, whose buckets are
+// folders, or the results of downloads to files.
 type folderResults struct{ folder string }
 
 func (f folderResults) open(name string) (io.ReadCloser, int64, error) {
@@ -73,8 +73,7 @@ func (f folderResults) open(name string) (io.ReadCloser, int64, error) {
 
 func (f folderResults) remove(name string) error { return os.Remove(filepath.Join(f.folder, name)) }
 
-// verify reads a result to its end and says which generation it is, and what is
-// wrong with it.
+// verify reads a result in full and returns its generation and any defect.
 func (j *mixJob) verify(r io.Reader, size int64) (generation int, wrong string) {
 	var first [webtest.BlockSize]byte
 	head, err := io.ReadFull(r, first[:min(j.content.Size, webtest.BlockSize)])

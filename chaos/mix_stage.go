@@ -56,10 +56,10 @@ func (m *mix) prepare(ctx context.Context) error {
 	return err
 }
 
-// drive finds out where nodes can run.
+// drive selects the driver that runs the nodes.
 func (m *mix) drive(ctx context.Context) error {
 	if m.opts.Driver == nil {
-		// One more than nodes, for the guest.
+		// The extra place is for the guest node.
 		network, err := nodes.NewNetwork(ctx, m.opts.Nodes+1)
 		switch {
 		case errors.Is(err, nodes.ErrNoNetwork):
@@ -76,7 +76,7 @@ func (m *mix) drive(ctx context.Context) error {
 	return nil
 }
 
-// openStore starts what state and results are kept in, and the way there.
+// openStore starts the store for state and results, and the proxy in front of it.
 func (m *mix) openStore() (func(number int) (string, []string), error) {
 	state := "dir://" + filepath.Join(m.opts.Folder, "state")
 	if err := os.MkdirAll(strings.TrimPrefix(state, "dir://"), 0o700); err != nil {
@@ -115,11 +115,11 @@ func (m *mix) openStore() (func(number int) (string, []string), error) {
 	}, nil
 }
 
-// keepsState tells that the state is in S3, too.
+// keepsState reports whether the state is in S3 too.
 func (m *mix) keepsState() bool { return m.opts.Store == "s3" || m.opts.Store == "memory" }
 
-// openServer starts an S3 server: versitygw where there is one and it keeps the
-// state, or ours.
+// openServer starts an S3 server. It uses versitygw if that is installed and the server stores the
+// state, and the built-in server otherwise.
 func (m *mix) openServer() (endpoint string, err error) {
 	if m.opts.Store == "s3" {
 		folder := filepath.Join(m.opts.Folder, "s3")

@@ -15,14 +15,12 @@ import (
 )
 
 const (
-	// watchEvery and probeEvery are how often transfers and results are looked at.
+	// watchEvery and probeEvery are the intervals for checking transfers and results.
 	watchEvery = 500 * time.Millisecond
 	probeEvery = 200 * time.Millisecond
-	// secondLook is when what has ended is looked at once more, before it is
-	// deleted.
+	// secondLook is the delay before an ended transfer is checked once more and deleted.
 	secondLook = 20 * time.Second
-	// nudgeAfter is how long the harness sits out the wait of a task for its next
-	// attempt.
+	// nudgeAfter is the longest that the harness waits for a task's next attempt.
 	nudgeAfter = 2 * time.Second
 )
 
@@ -62,8 +60,7 @@ func (l *mixLoad) look(ctx context.Context) {
 	}
 }
 
-// saw notes what a transfer is like, and looks at the result of one that has
-// ended.
+// saw records the state of a transfer and, if the transfer has ended, checks its result.
 func (l *mixLoad) saw(ctx context.Context, j *mixJob, t *pb.Transfer) {
 	shown := shownTransfer(t)
 	j.mu.Lock()
@@ -92,12 +89,12 @@ func shownTransfer(t *pb.Transfer) history.Transfer {
 	}
 }
 
-// finish looks at what a transfer left, and removes it so that the disk does not
-// fill. A while later it looks once more and forgets the transfer.
+// finish checks the result of a transfer, and removes it so that the disk does not fill. Later it
+// checks once more and forgets the transfer.
 func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer) {
 	shown.Final = true
 	var look history.Look
-	// What a server has taken of an upload, a cancel does not take back.
+	// Canceling an upload does not remove data that the server has accepted.
 	if j.purpose != mixUpload || shown.Status == pb.Transfer_COMPLETED.String() {
 		look = l.lookAt(j, true)
 		l.m.rec.Add(history.Event{Look: &look})
@@ -124,8 +121,7 @@ func (l *mixLoad) finish(ctx context.Context, j *mixJob, shown history.Transfer)
 	}
 }
 
-// forget looks whether a result that was removed is there again, and deletes the
-// transfer.
+// forget checks whether a removed result has reappeared, and deletes the transfer.
 func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 	select {
 	case <-time.After(secondLook):
@@ -194,7 +190,7 @@ func (l *mixLoad) lookAt(j *mixJob, final bool) history.Look {
 	return look
 }
 
-// store is where the result of a download is.
+// store returns the store that holds the result of a download.
 func (l *mixLoad) store(j *mixJob) mixResults {
 	if j.file {
 		return folderResults{nodes.Files(l.m.opts.Folder)}
@@ -209,8 +205,8 @@ func (l *mixLoad) remove(j *mixJob) error {
 	return l.store(j).remove(j.id)
 }
 
-// probe opens results all the time, as others do who wait for them. One that is
-// there must be whole at once.
+// probe opens results continuously, as a waiting consumer would. A result must be complete as soon
+// as it exists.
 func (l *mixLoad) probe(ctx context.Context) {
 	for nodes.Idle(ctx, probeEvery) == nil {
 		for _, j := range l.all() {
@@ -232,8 +228,8 @@ func (l *mixLoad) probe(ctx context.Context) {
 	}
 }
 
-// lookAtSets looks at completion groups that have not ended, and asks for
-// attempts of tasks that would wait for long.
+// lookAtSets checks completion groups that have not ended, and triggers the next attempt of tasks
+// with a long backoff.
 func (l *mixLoad) lookAtSets(ctx context.Context) {
 	l.mu.Lock()
 	var open []*mixSet
@@ -275,13 +271,13 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 	}
 	t, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.Task(ctx, shown.Task) })
 	if err == nil && t.GetStatus() == pb.Task_PENDING && time.Until(t.GetNextAttemptTime().AsTime()) > nudgeAfter {
-		// What comes of it is seen later.
+		// The outcome is observed later.
 		_, _ = nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.RedeliverTask(ctx, shown.Task) })
 	}
 }
 
-// await waits until all has ended, or ctx has. Groups that could not be enabled
-// while faults struck are enabled, and what was left paused goes on.
+// await waits until all work has ended or ctx ends. It enables groups that could not be enabled
+// during faults, and resumes transfers that were left paused.
 func (l *mixLoad) await(ctx context.Context) {
 	for nodes.Idle(ctx, watchEvery) == nil {
 		l.mu.Lock()
@@ -318,8 +314,8 @@ func (l *mixLoad) await(ctx context.Context) {
 	}
 }
 
-// lastLooks looks at everything once more, at the end. Transfers that were not
-// answered for may exist all the same.
+// lastLooks checks everything once more at the end. A transfer may exist even if its creation got
+// no response.
 func (l *mixLoad) lastLooks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()

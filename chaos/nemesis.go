@@ -12,11 +12,11 @@ import (
 	"godwit/chaos/proxy"
 )
 
-// need is what a nemesis cannot do without.
+// need is a requirement of a nemesis.
 type need int
 
 const (
-	// needLinks: nodes that can be held apart.
+	// needLinks requires nodes that can be partitioned.
 	needLinks need = 1 << iota
 	// needObjects: results in S3, behind a proxy.
 	needObjects
@@ -28,45 +28,45 @@ const (
 	needOld
 )
 
-// Nemesis is a way to make a mix's life hard, a row of [Nemeses].
+// Nemesis injects one kind of fault into a mix. It is a row of [Nemeses].
 type Nemesis struct {
-	// Kind is the kind of its faults, About what it does.
+	// Kind is the kind of the faults; About describes them.
 	Kind, About string
 	Needs       need
 	// Weight is how often it is chosen, compared with others.
 	Weight int
-	// Strike decides, by dice alone, what is to happen to the nodes that are free
-	// now; nil when that is not possible.
+	// Strike plans a fault for the nodes that are currently free, with dice as its only source of
+	// randomness. It returns nil if no fault is possible.
 	Strike func(m *mix, dice *mathrand.Rand) *strike
 }
 
 // undo ends a fault.
 type undo func(context.Context) error
 
-// strike is a fault that was decided.
+// strike is a planned fault.
 type strike struct {
 	kind, detail string
 	nodes        []*nodes.Node
-	// begin makes the fault and returns what ends it after hold, nil where there is
-	// nothing to end.
+	// begin injects the fault. It returns the function that undoes the fault after hold, or nil if
+	// there is nothing to undo.
 	begin func(context.Context) (undo, error)
 	hold  time.Duration
-	// graceful tells that nothing may be lost by it, mayEnd that its nodes need not
-	// run after it.
+	// graceful means that the fault must not lose anything. mayEnd means that the affected nodes
+	// need not be running afterwards.
 	graceful, mayEnd bool
-	// side tells that it strikes what nodes talk to, and does not count as one of the
-	// lasting faults that overlap.
+	// side marks a fault of a server that nodes use. Such a fault does not count toward the limit
+	// of overlapping faults.
 	side bool
-	// afresh tells that those that were struck begin again; hit says which were,
-	// where not all that were open may have been.
+	// afresh means that the affected transfers restart from the beginning. hit returns the affected
+	// transfers, for faults that cannot affect every open transfer.
 	afresh bool
 	hit    func() []string
 }
 
-// Nemeses are all there are.
+// Nemeses lists all nemeses.
 var Nemeses = slices.Concat(processNemeses, linkNemeses, storeNemeses, sideNemeses, upgradeNemeses)
 
-// able are the nemeses that can strike here.
+// able returns the nemeses whose requirements this mix meets.
 func (m *mix) able() []Nemesis {
 	var have need
 	if m.links != nil {
@@ -93,15 +93,14 @@ func (m *mix) able() []Nemesis {
 	return table
 }
 
-// lasts is how long a fault holds, in seconds between two: at most a quarter of the
-// run, so that a short one has more than a few.
+// lasts returns a random fault duration between from and to seconds. It is at most a quarter of the
+// run, so that a short run has more than a few faults.
 func (m *mix) lasts(dice *mathrand.Rand, from, to float64) time.Duration {
 	return min(time.Duration((from+dice.Float64()*(to-from))*float64(time.Second)), m.opts.Duration/4)
 }
 
-// take takes a random node in hand that no other fault has, so that one nemesis
-// at a time starts and ends it. At least one other stays untouched: a cluster
-// without any node is the business of kill.all.
+// take reserves a random node that no other fault holds, so that only one nemesis at a time starts
+// and stops the node. At least one other node stays untouched; only kill.all stops every node.
 func (m *mix) take(dice *mathrand.Rand) *nodes.Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -119,7 +118,7 @@ func (m *mix) take(dice *mathrand.Rand) *nodes.Node {
 	return nil
 }
 
-// takeAll takes all nodes, if no other fault has any of them.
+// takeAll reserves all nodes, unless another fault holds any of them.
 func (m *mix) takeAll() []*nodes.Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -133,7 +132,7 @@ func (m *mix) takeAll() []*nodes.Node {
 	return all
 }
 
-// room tells whether one more lasting fault may overlap those under way.
+// room reports whether one more lasting fault may overlap the active faults.
 func (m *mix) room() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -148,8 +147,8 @@ func (m *mix) kill(n *nodes.Node) {
 	m.kills++
 }
 
-// revive starts a node until it is ready. One that cannot start because other
-// faults are in its way ends, and is started again.
+// revive starts a node repeatedly until it is ready. A node exits if other faults prevent its
+// start.
 func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 	for {
 		err := n.Revive(ctx, fresh)
@@ -161,8 +160,7 @@ func (m *mix) revive(ctx context.Context, n *nodes.Node, fresh bool) error {
 	}
 }
 
-// terminate ends a node in good order. One that cannot, because other faults are
-// in its way, is killed.
+// terminate stops a node gracefully, and kills it if other faults prevent that.
 func (m *mix) terminate(ctx context.Context, n *nodes.Node) error {
 	ending, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 	defer cancel()
@@ -192,8 +190,7 @@ func (m *mix) disturb(r proxy.Rule) undo {
 	}
 }
 
-// setRules tells the proxy all rules, in the order in which they were made; mu
-// is held.
+// setRules passes all rules to the proxy, in creation order. The caller must hold mu.
 func (m *mix) setRules() {
 	var all []proxy.Rule
 	for _, r := range m.rules {

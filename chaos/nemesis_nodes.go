@@ -37,7 +37,7 @@ var processNemeses = []Nemesis{
 	{Kind: "join", About: "one more node joins, and leaves again or is killed", Weight: 3, Strike: strikeJoin},
 }
 
-// linkNemeses strike what is between nodes, and between them and the store.
+// linkNemeses disturb the network between nodes, and between nodes and the store.
 var linkNemeses = []Nemesis{
 	{Kind: "cut.full", About: "cut a node, or half of them, off from all others", Needs: needLinks | needMany, Weight: 6, Strike: strikeCut(false)},
 	{Kind: "cut.oneway", About: "make the others deaf to a node, which hears them", Needs: needLinks | needMany, Weight: 4, Strike: strikeCut(true)},
@@ -54,8 +54,8 @@ var linkNemeses = []Nemesis{
 	})},
 }
 
-// lasting is a fault of one node for so many seconds, which others may overlap. It
-// begins with a random number.
+// lasting returns a fault of one node that lasts between from and to seconds and may overlap other
+// faults. begin receives a random number in roll.
 func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		hold, roll := m.lasts(dice, from, to), dice.IntN(1<<20)
@@ -75,7 +75,7 @@ func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.
 
 func strikeKill(fresh bool) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
-		// Mostly back before others have taken over, sometimes long after that.
+		// The node usually returns before other nodes take over, and sometimes much later.
 		hold := m.lasts(dice, 0, 1)
 		if dice.IntN(3) == 0 {
 			hold = m.lasts(dice, 1, 12)
@@ -124,15 +124,15 @@ func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
 	}}
 }
 
-// killAtCallWithin is how long a node may take to make the call at which it dies,
-// and mostCalls the last one that is tried.
+// killAtCallWithin is how long a node may take to make the call at which it is killed. mostCalls is
+// the highest call number that is used.
 const (
 	killAtCallWithin = 6 * time.Second
 	mostCalls        = 60
 )
 
-// strikeCall has a node die before or after the store has done the k-th thing that
-// the node asks for, one further each time.
+// strikeCall kills a node before or after the store executes the node's k-th request. k increases
+// by one each time.
 func strikeCall(m *mix, dice *mathrand.Rand) *strike {
 	do := []proxy.Action{proxy.Drop, proxy.Lose}[dice.IntN(2)]
 	n := m.take(dice)
@@ -173,7 +173,7 @@ func strikeOperate(verb string) func(*mix, *mathrand.Rand) *strike {
 		ctx, cancel := context.WithTimeout(ctx, nodes.StartPatience)
 		defer cancel()
 		for {
-			// The node whom it is asked of may be struck by something else.
+			// The node that receives the command may be affected by another fault.
 			if err := m.c.Operate(ctx, verb, n); err == nil || nodes.Idle(ctx, time.Second) != nil {
 				return err
 			}
@@ -243,7 +243,7 @@ func strikeCut(oneWay bool) func(*mix, *mathrand.Rand) *strike {
 	})
 }
 
-// cut cuts links and returns what heals them.
+// cut cuts links and returns a function that restores them.
 func (m *mix) cut(ctx context.Context, links [][2]int) (undo, error) {
 	var heals []undo
 	heal := func(ctx context.Context) (failed error) {

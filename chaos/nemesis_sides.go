@@ -11,7 +11,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// storeNemeses have the store answer wrongly, late or not at all.
+// storeNemeses make the store respond incorrectly, late or not at all.
 var storeNemeses = []Nemesis{
 	{Kind: "store.unavailable", About: "a storm of 503, 500 or 429", Needs: needObjects, Weight: 5, Strike: strikeStore(proxy.Rule{Do: proxy.Refuse, Chance: 0.4})},
 	{Kind: "store.before", About: "connections end before anything is done", Needs: needObjects, Weight: 5, Strike: strikeStore(proxy.Rule{Do: proxy.Drop, Chance: 0.15})},

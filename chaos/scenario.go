@@ -8,19 +8,18 @@ import (
 	"godwit/chaos/history"
 )
 
-// Scenario is a mix of some faults, or with one kind of transfers.
+// Scenario is a mix that is restricted to some faults or to one kind of transfer.
 type Scenario struct {
 	Name, About string
-	// Kinds are the faults that strike, with all that begin with the same word and a
-	// dot; none is all.
+	// Kinds are the kinds of faults to inject, including their subkinds after a dot; empty for all.
 	Kinds []string
-	// Load is all that is transferred, "" is everything.
+	// Load is the only kind of transfer to run, "" for all kinds.
 	Load purpose
-	// Nodes is how many it runs if that is not said; 0 is 3.
+	// Nodes is the default number of nodes; 0 means 3.
 	Nodes int
 }
 
-// Scenarios are all there are, the mix of everything first.
+// Scenarios lists all scenarios. The first is the mix of everything.
 var Scenarios = []Scenario{
 	{Name: "mix", About: "every fault, under a load of everything"},
 	{Name: "kill", About: "kill -9 one node after another, and start it again", Kinds: []string{"kill"}},
@@ -56,7 +55,7 @@ func FindScenario(name string) (Scenario, error) {
 // Upgrades reports whether the scenario needs [MixOptions.OldBinary].
 func (s Scenario) Upgrades() bool { return slices.Contains(s.Kinds, faultUpgrade) }
 
-// has tells whether a kind of fault strikes.
+// has reports whether the scenario injects a kind of fault.
 func (s Scenario) has(kind string) bool {
 	return len(s.Kinds) == 0 || slices.ContainsFunc(s.Kinds, func(k string) bool { return kind == k || strings.HasPrefix(kind, k+".") })
 }

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// maxRounds is how often a call tries all servers, unless some are starting or
-// Config.RepeatFor says more.
+// maxRounds is how many times a call tries all servers, unless some are starting or
+// Config.RepeatFor allows more.
 const maxRounds = 3
 
 // reconnect chooses the server for each attempt of one call or stream, paces the attempts, and
 // decides when to give up. It is not safe for concurrent use.
 type reconnect struct {
 	c *Client
-	// tries counts the attempts since the last answer.
+	// tries counts the attempts since the last response.
 	tries      int
 	lastAnswer time.Time
-	// first is the index of the server that is tried first, at that of the server in use.
+	// first is the index of the server that is tried first; at is the index of the server in use.
 	first, at int
 	failed    failures
 }
@@ -26,20 +26,20 @@ func newReconnect(c *Client) *reconnect {
 	return &reconnect{c: c, lastAnswer: time.Now(), first: int(c.preferred.Load()), failed: make(failures, len(c.servers))}
 }
 
-// next returns the server to try: the one that answered last and, after each failure, the one
-// after it.
+// next returns the server to try: first the server that responded last, then the following server
+// after each failure.
 func (r *reconnect) next() *server {
 	r.at = (r.first + r.tries) % len(r.c.servers)
 	return r.c.servers[r.at]
 }
 
-// ok records that the server in use has answered.
+// ok records that the server in use has responded.
 func (r *reconnect) ok() {
 	r.c.preferred.Store(int64(r.at))
 	r.reset()
 }
 
-// reset forgets earlier failures, because the server in use has answered.
+// reset forgets earlier failures, because the server in use has responded.
 func (r *reconnect) reset() {
 	r.first, r.tries, r.lastAnswer = r.at, 0, time.Now()
 	clear(r.failed)
@@ -68,8 +68,8 @@ func (r *reconnect) nextRound(ctx context.Context, failure *Error) *Error {
 	return r.pause(ctx, failure)
 }
 
-// wait pauses before a stream reconnects. It returns the final error if there is no point in that:
-// the error is permanent, the time is over, or the context has ended.
+// wait pauses before a stream reconnects. It returns the final error if the failure is permanent,
+// the time limit has passed, or the context has ended.
 func (r *reconnect) wait(ctx context.Context, failure *Error) *Error {
 	if !failure.Retryable {
 		return failure
@@ -81,7 +81,7 @@ func (r *reconnect) wait(ctx context.Context, failure *Error) *Error {
 	return r.pause(ctx, failure)
 }
 
-// pause grows with each round over the servers.
+// pause waits for a time that grows with each round over the servers.
 func (r *reconnect) pause(ctx context.Context, failure *Error) *Error {
 	rounds := (r.tries - 1) / len(r.c.servers)
 	select {
@@ -92,8 +92,8 @@ func (r *reconnect) pause(ctx context.Context, failure *Error) *Error {
 	}
 }
 
-// pause returns a random duration between 0 and a limit. The limit is the shortest pause, doubled
-// with each failure up to the longest ("full jitter").
+// pause returns a random duration between 0 and a limit ("full jitter"). The limit starts at
+// shortest and doubles with each failure, up to longest.
 func pause(shortest, longest time.Duration, failures int, random float64) time.Duration {
 	limit := shortest
 	for range failures {

@@ -10,18 +10,19 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// operation describes a call for errors and for failing over.
+// operation describes a call, for error messages and for failover.
 type operation struct {
 	name, id string
-	// nonIdempotent: the call has another effect the second time, so it is repeated on another
-	// server only if it was certainly not executed.
+	// nonIdempotent means that a second execution has a different effect, so the call is repeated
+	// on another server only if it was certainly not executed.
 	nonIdempotent bool
-	// noTimeout: the answer may take any time.
+	// noTimeout means that the response may take arbitrarily long.
 	noTimeout bool
 }
 
-// call tries each server once, beginning with the one that answered last, for a few rounds or as
-// long as the configuration allows. Answer is the response type of the method for such requests.
+// call sends req to each server in turn, starting with the server that responded last, for a few
+// rounds or as long as the configuration allows. Answer is the response type of the method that
+// accepts req.
 func call[Answer proto.Message](ctx context.Context, c *Client, op operation, req proto.Message) (Answer, error) {
 	answer, err := c.call(ctx, op, req)
 	if err != nil {
@@ -55,8 +56,8 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 	}
 }
 
-// try makes one attempt. Waited reports whether a server had the request of a call without timeout
-// for longer than others may take.
+// try makes one attempt. Waited reports whether a call without a timeout failed only after running
+// for at least Config.CallTimeout.
 func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
 	began := time.Now()
 	if !op.noTimeout {
@@ -71,8 +72,8 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 	return response.Msg.Message, false, nil
 }
 
-// canRetry reports whether a failed call may be repeated: always if it was not executed, and with
-// an unknown outcome if it is idempotent.
+// canRetry reports whether a failed call may be repeated. A call that was not executed always may;
+// a call with an unknown outcome may if it is idempotent.
 func canRetry(failure *Error, nonIdempotent bool) bool {
 	if errors.Is(failure.Err, http.ErrServerClosed) {
 		return false

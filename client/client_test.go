@@ -249,8 +249,8 @@ func TestListWalksPages(t *testing.T) {
 	}
 }
 
-// inMemory are HTTP handlers by host, called without a network. A host without a handler never
-// answers.
+// inMemory maps hosts to HTTP handlers, which are called without a network. A host without a
+// handler never responds.
 type inMemory map[string]http.Handler
 
 func (m inMemory) Do(req *http.Request) (*http.Response, error) {

@@ -12,23 +12,23 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// pollInterval is the time between two looks at a completion group that is waited for.
+// pollInterval is the time between two polls while waiting for a completion group.
 const pollInterval = time.Second
 
-// CreateCompletionGroup makes a completion group. It is idempotent by id: with
-// one that exists and the same settings it returns the group as it is, with
-// others it fails with "id.conflict". An empty id gets a new one here, so that a
-// lost answer cannot make two groups.
+// CreateCompletionGroup creates a completion group. It is idempotent by id: if the id exists with
+// the same settings, it returns the existing group; with different settings it fails with
+// "id.conflict". If the id is empty, the client generates one, so that a lost response cannot
+// create two groups.
 //
-// A webhook without a secret is given one by the server, and only the answer to
-// the call that made the group has it. To be sure to have it, send one.
+// The server generates a secret for a webhook that has none, and returns the secret only from the
+// call that created the group. Since that response can be lost, it is safer to supply a secret.
 func (c *Client) CreateCompletionGroup(ctx context.Context, g *pb.CompletionGroup) (*pb.CompletionGroup, error) {
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g})
 }
 
-// CreateCompletionGroupAgain is CreateCompletionGroup, but that a group of the same id
-// which has ended is replaced by a new one. While that is enabled and has not ended it
-// fails with "state.conflict". A webhook of the same URL keeps its secret.
+// CreateCompletionGroupAgain is like [Client.CreateCompletionGroup], but replaces an ended group of
+// the same id with a new group. It fails with "state.conflict" if the existing group is enabled and
+// has not ended. A webhook with the same URL keeps its secret.
 func (c *Client) CreateCompletionGroupAgain(ctx context.Context, g *pb.CompletionGroup) (*pb.CompletionGroup, error) {
 	return c.createCompletionGroup(ctx, &pb.CreateCompletionGroupRequest{CompletionGroup: g, Again: true})
 }
@@ -41,14 +41,14 @@ func (c *Client) createCompletionGroup(ctx context.Context, req *pb.CreateComple
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "create completion group", id: req.GetCompletionGroup().GetId()}, req)
 }
 
-// CompletionGroup returns a completion group as it is now. An id that none has
-// fails with "completion.not_found".
+// CompletionGroup returns the current state of a completion group. An unknown id fails with
+// "completion.not_found".
 func (c *Client) CompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "get completion group", id: id}, &pb.GetCompletionGroupRequest{Id: id})
 }
 
-// CompletionGroups yields all completion groups with one of the statuses, or all
-// there are, by id, fetching page after page. An error ends it.
+// CompletionGroups yields the completion groups with one of the statuses, or all groups if no
+// status is given, ordered by id. It fetches pages as needed. An error ends the sequence.
 func (c *Client) CompletionGroups(ctx context.Context, statuses ...pb.CompletionGroup_Status) iter.Seq2[*pb.CompletionGroup, error] {
 	return pages("", func(token string) ([]*pb.CompletionGroup, string, error) {
 		page, err := call[*pb.ListCompletionGroupsResponse](ctx, c, operation{name: "list completion groups"},
@@ -57,47 +57,44 @@ func (c *Client) CompletionGroups(ctx context.Context, statuses ...pb.Completion
 	})
 }
 
-// AddTransfers makes transfers that exist members of a completion group. Those
-// that are members already stay. Of a group that is enabled it fails with
-// "completion.enabled".
+// AddTransfers adds existing transfers to a completion group. Transfers that are already members
+// remain members. It fails with "completion.enabled" if the group is enabled.
 func (c *Client) AddTransfers(ctx context.Context, id string, transfers ...string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "add transfers", id: id},
 		&pb.AddTransfersRequest{Id: id, Transfers: transfers})
 }
 
-// EnableCompletionGroup ends adding and lets the group fire. Repeated, it changes
-// nothing.
+// EnableCompletionGroup closes the group to new members and allows it to fire. It is idempotent.
 func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "enable completion group", id: id},
 		&pb.EnableCompletionGroupRequest{Id: id})
 }
 
-// RetryCompletionGroup makes a group of the failed members of one that has ended
-// and returns it. It is sent to another server only if the first one was not
-// reached.
+// RetryCompletionGroup creates and returns a new group with the failed members of an ended group.
+// The request is sent to another server only if the first server was not reached.
 func (c *Client) RetryCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "retry completion group", id: id, nonIdempotent: true},
 		&pb.RetryCompletionGroupRequest{Id: id})
 }
 
-// DeleteCompletionGroup removes a completion group; while it has members and has
-// not ended it fails with "state.conflict". It is repeated as reading is: when the
-// first answer was lost, the repetition fails with "completion.not_found".
+// DeleteCompletionGroup removes a completion group. It fails with "state.conflict" if the group has
+// members and has not ended. The request is repeated after a lost response, and may then fail with
+// "completion.not_found".
 func (c *Client) DeleteCompletionGroup(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteCompletionGroupResponse](ctx, c, operation{name: "delete completion group", id: id},
 		&pb.DeleteCompletionGroupRequest{Id: id})
 	return err
 }
 
-// CompletionEnded tells the statuses that a completion group never leaves.
+// CompletionEnded reports whether s is a final status of a completion group.
 func CompletionEnded(s pb.CompletionGroup_Status) bool {
 	return s == pb.CompletionGroup_DONE || s == pb.CompletionGroup_FAILED
 }
 
-// WaitCompletionGroup calls progress with what a completion group is now and then,
-// until it has ended; progress may be nil. It returns the last that it saw. How
-// the group and its members ended is no error here. A wait survives servers that
-// do not answer as a watch does; when ctx ends the group goes on.
+// WaitCompletionGroup waits until a completion group has ended, and returns the last state seen. If
+// progress is not nil, it is called periodically with the state of the group. A failure of the
+// group or its members is not returned as an error. Like [Client.Watch], the wait survives
+// unresponsive servers. Canceling ctx does not affect the group.
 func (c *Client) WaitCompletionGroup(ctx context.Context, id string, progress func(*pb.CompletionGroup)) (*pb.CompletionGroup, error) {
 	return waitFor(ctx, c, operation{name: "wait for completion group", id: id},
 		func() (*pb.CompletionGroup, error) { return c.CompletionGroup(ctx, id) },
@@ -131,7 +128,7 @@ func waitFor[T any](ctx context.Context, c *Client, op operation, read func() (*
 	}
 }
 
-// keepWaiting reports whether a wait goes on after an error.
+// keepWaiting reports whether a wait continues after an error.
 func (c *Client) keepWaiting(err error, answered time.Time) bool {
 	var e *Error
 	if !errors.As(err, &e) || !e.Retryable {

@@ -31,36 +31,37 @@ const (
 	failoverConnectTimeout = 3 * time.Second
 )
 
-// Forever never gives up, as Config.ReconnectFor.
+// Forever is the value of [Config.ReconnectFor] that retries without a time limit.
 const Forever time.Duration = -1
 
-// Config says which servers to speak to and how. Only Servers is required.
+// Config specifies which servers a client calls, and how. Only Servers is required.
 type Config struct {
-	// Servers are base URLs, "https://host:port"; a bare host:port means http.
-	// They are tried in this order, beginning with the one that last answered.
+	// Servers are base URLs such as "https://host:port"; a bare host:port means http. They are
+	// tried in this order, starting with the server that responded last.
 	Servers []string
 	// Token is sent as a bearer token when not empty.
 	Token string
-	// TokenFunc, if not nil, returns the token for each request in place of Token, for tokens that
-	// are replaced while the client is in use. Its error fails the call.
+	// TokenFunc, if not nil, is called for each request and takes precedence over Token. Use it for
+	// tokens that change while the client is in use. If it returns an error, the call fails.
 	TokenFunc func(context.Context) (string, error)
-	// Namespace is where all calls work. It may be empty for a token of one namespace, and for the
-	// namespace "default".
+	// Namespace is the namespace of all calls. It may be empty if the token belongs to a single
+	// namespace, or to select the namespace "default".
 	Namespace string
-	// TLS configures https; nil means the system's roots. Unused with HTTPClient.
+	// TLS configures https; nil means the system's root certificates. It is ignored if HTTPClient
+	// is set.
 	TLS *tls.Config
-	// HTTPClient sends the requests; nil means one made for this client.
+	// HTTPClient sends the requests. If it is nil, [New] creates an HTTP client.
 	HTTPClient connect.HTTPClient
-	// CallTimeout bounds one try of one call that is not a stream, on one server.
+	// CallTimeout limits a single attempt of a non-streaming call.
 	CallTimeout time.Duration
-	// RepeatFor is how long a call whose repetition is harmless is repeated while
-	// no server answers; 0 leaves it at a few tries of each server.
+	// RepeatFor is how long an idempotent call is retried while no server responds; 0 means a few
+	// attempts on each server.
 	RepeatFor time.Duration
-	// ReconnectFor is how long a watch or a read goes on trying while no server
-	// answers, counted from the last answer. Forever never gives up.
+	// ReconnectFor is how long a watch or a read keeps reconnecting while no server responds,
+	// measured from the last response. [Forever] means no limit.
 	ReconnectFor time.Duration
-	// MinBackoff and MaxBackoff bound the pause between such tries; it doubles,
-	// with full jitter.
+	// MinBackoff and MaxBackoff bound the pause between these attempts. The pause doubles, with
+	// full jitter.
 	MinBackoff, MaxBackoff time.Duration
 }
 
@@ -88,8 +89,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// connectTimeout is how long a server may take to accept a connection: short
-// where there is another one.
+// connectTimeout returns how long a server may take to accept a connection. The timeout is short if
+// there are several servers.
 func (c Config) connectTimeout() time.Duration {
 	if len(c.Servers) > 1 {
 		return failoverConnectTimeout
@@ -97,16 +98,16 @@ func (c Config) connectTimeout() time.Duration {
 	return connectTimeout
 }
 
-// Client is safe for concurrent use.
+// Client calls godwit servers. It is safe for concurrent use.
 type Client struct {
 	cfg     Config
 	servers []*server
-	// preferred is the index of the server that answered last.
+	// preferred is the index of the server that responded last.
 	preferred atomic.Int64
 }
 
-// New returns a client; it does not connect yet. The error, code
-// [CodeInvalid], names the server that is no usable URL.
+// New returns a client without connecting to a server. If the URL of a server is invalid, the error
+// has the code [CodeInvalid] and names the server.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Servers) == 0 {
 		return nil, &Error{Op: "configure client", Code: CodeInvalid, Field: "servers", Message: "no server is given"}
@@ -164,8 +165,8 @@ func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 			ExpectContinueTimeout: time.Second,
 			HTTP2:                 &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 15 * time.Second},
 		},
-		// The API never redirects; following one would only carry requests to
-		// somebody else.
+		// The API never redirects, so following a redirect could only send requests to a third
+		// party.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -173,14 +174,14 @@ func newHTTPClient(conf *tls.Config, dialTimeout time.Duration) *http.Client {
 // traceparentKey is the key of the context value that WithTraceparent sets.
 type traceparentKey struct{}
 
-// WithTraceparent returns a context whose calls belong to a trace, named as in the header
-// traceparent of W3C Trace Context. Programs that use OpenTelemetry can give [Config.HTTPClient]
-// the transport of otelhttp instead.
+// WithTraceparent returns a context whose calls belong to the given trace. The argument has the
+// format of the traceparent header of W3C Trace Context. Programs that use OpenTelemetry can
+// instead give [Config.HTTPClient] an otelhttp transport.
 func WithTraceparent(ctx context.Context, traceparent string) context.Context {
 	return context.WithValue(ctx, traceparentKey{}, traceparent)
 }
 
-// traced adds the trace of a request's context.
+// traced adds the trace of the context to each request.
 type traced struct{ next connect.HTTPClient }
 
 func (t traced) Do(r *http.Request) (*http.Response, error) {

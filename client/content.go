@@ -15,11 +15,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Content is the content of a download, of which any part can be read while the
-// download runs: bytes that are not there yet are waited for. It stays the same
-// content: when there is other, reading fails with "source.changed".
+// Content gives random access to the content of a download, even while the download runs: reads
+// wait for bytes that have not arrived yet. If the content changes, reads fail with
+// "source.changed".
 //
-// ReadAt may be called by several goroutines, Read and Seek by one.
+// ReadAt is safe for concurrent use; Read and Seek are not.
 type Content struct {
 	c    *Client
 	ctx  context.Context
@@ -27,7 +27,7 @@ type Content struct {
 	etag string
 	size int64
 	pos  int64
-	// stream is what Read reads from, nil after a Seek.
+	// stream is the source of Read; it is nil after a Seek.
 	stream *rangeReader
 }
 
@@ -36,8 +36,8 @@ var (
 	_ io.ReadSeekCloser = (*Content)(nil)
 )
 
-// Content opens the content of a download. It waits until its size is known. The context is that
-// of all reading.
+// Content opens the content of a download, and waits until the size is known. The context applies
+// to all later reads.
 func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 	b := &Content{c: c, ctx: ctx, id: id}
 	retry := newReconnect(c)
@@ -57,7 +57,7 @@ func (c *Client) Content(ctx context.Context, id string) (*Content, error) {
 	}
 }
 
-// Size is in bytes.
+// Size returns the size of the content in bytes.
 func (b *Content) Size() int64 { return b.size }
 
 // ReadAt implements [io.ReaderAt].
@@ -103,7 +103,7 @@ func (b *Content) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Close ends the request of Read. It never fails.
+// Close ends the request that Read has opened. It never fails.
 func (b *Content) Close() error {
 	if b.stream != nil {
 		b.stream.close()
@@ -219,8 +219,8 @@ func (b *Content) readError(resp *http.Response) *Error {
 
 func contentPath(id string) string { return "/v1/transfers/" + url.PathEscape(id) + "/content" }
 
-// LinkContent returns a URL under which anybody can read the content of a download,
-// without a token, for as long as given: a day when 0, a week at most.
+// LinkContent returns a URL at which anyone can read the content of a download without a token. The
+// URL is valid for ttl, which is at most a week; 0 means a day.
 func (c *Client) LinkContent(ctx context.Context, id string, ttl time.Duration) (link string, expires time.Time, err error) {
 	req := &pb.LinkContentRequest{Id: id}
 	if ttl != 0 {

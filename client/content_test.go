@@ -14,11 +14,11 @@ import (
 	"time"
 )
 
-// contentServer serves ranges of a content, and breaks off each answer after some bytes.
+// contentServer serves ranges of the content, and aborts each response after some bytes.
 type contentServer struct {
 	body     atomic.Pointer[[]byte]
 	requests atomic.Int32
-	// most is how many bytes a response has, 0 for all.
+	// most is the maximum number of bytes in a response; 0 means no limit.
 	most int
 }
 

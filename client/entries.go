@@ -42,11 +42,11 @@ type entryStream struct {
 	req   *pb.ListEntriesRequest
 	retry *reconnect
 	yield func(*pb.Entry, error) bool
-	// last is the exact path of the last entry. It is after req.After if it is not valid UTF-8.
+	// last is the exact path of the last entry. If it is not valid UTF-8, it sorts after req.After.
 	last string
 }
 
-// receive makes one call. It returns nil at the end of the listing, and if no more entries are wanted.
+// receive makes one call. It returns nil at the end of the listing, or if the consumer has stopped.
 func (l *entryStream) receive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stream, err := l.retry.next().stream(ctx, l.req)

@@ -11,32 +11,32 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Codes that this package itself makes. All others come from the server.
+// Error codes that this package generates. All other codes come from the server.
 const (
-	// CodeInvalid: the client is configured wrongly.
+	// CodeInvalid means that the configuration of the client is invalid.
 	CodeInvalid = "client.invalid"
-	// CodeUnreachable: no server answered.
+	// CodeUnreachable means that no server responded.
 	CodeUnreachable = "server.unreachable"
-	// CodeNotReady: the server starts, drains or stops.
+	// CodeNotReady means that the server is starting, draining or stopping.
 	CodeNotReady = "server.not_ready"
-	// CodeIncompatible: the server does not have this API.
+	// CodeIncompatible means that the server does not implement this API.
 	CodeIncompatible = "server.incompatible"
-	// CodeInterrupted: the caller's context ended first.
+	// CodeInterrupted means that the caller's context ended before the call did.
 	CodeInterrupted = "client.interrupted"
-	// CodeAuth: the server wants other credentials and gave no reason of its own.
+	// CodeAuth means that the server requires different credentials and returned no error code.
 	CodeAuth = "auth.required"
-	// CodeCanceled: the transfer waited for was canceled.
+	// CodeCanceled means that the awaited transfer was canceled.
 	CodeCanceled = "transfer.canceled"
-	// CodeInternal: the server failed and gave no reason of its own.
+	// CodeInternal means that the server failed and returned no error code.
 	CodeInternal = "internal.error"
 )
 
-// Codes of servers that this package acts on.
+// Server error codes that this package handles.
 const (
-	// The server has done nothing: another one may.
+	// The server did not execute the request; another server may.
 	codeStopping = "server.stopping"
 	codeNotOwner = "server.not_owner"
-	// The server could not reach the node concerned: another one may.
+	// The server could not reach the responsible node; another server may.
 	codeNodeUnreachable = "node.unreachable"
 	// The content has changed since it was read.
 	codeSourceChanged = "source.changed"
@@ -44,18 +44,18 @@ const (
 	codeOffset = "offset.invalid"
 )
 
-// Error is how every call of this package fails.
+// Error is the type of all errors that the calls of this package return.
 type Error struct {
-	// Op is what was tried, for example "get transfer", and ID the transfer, group,
+	// Op is the attempted operation, such as "get transfer". ID identifies the transfer, group,
 	// task or node concerned, if any.
 	Op, ID string
 	// Code is stable; see the table of codes in the documentation.
 	Code string
-	// Field is the field of the request that was refused, if one was.
+	// Field is the request field that was refused, if any.
 	Field string
 	// Message describes the error for users.
 	Message string
-	// Retryable tells that the same call may work later.
+	// Retryable reports whether the same call may succeed later.
 	Retryable bool
 	// Err is the cause, if the failure did not come from a server.
 	Err error
@@ -79,7 +79,7 @@ func (e *Error) Error() string {
 // Unwrap returns the cause, so that errors.Is finds context.Canceled.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Is matches errors of the same code.
+// Is reports whether target is an *Error with the same code.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code
@@ -91,7 +91,7 @@ func (e *Error) notExecuted() bool {
 	return e.Code == codeStopping || e.Code == codeNotOwner
 }
 
-// CodeOf returns the code of err, or "" when it is no *Error.
+// CodeOf returns the code of err, or "" if err is not an *[Error].
 func CodeOf(err error) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
@@ -99,8 +99,8 @@ func CodeOf(err error) string {
 	return ""
 }
 
-// ErrorOf returns why a terminal transfer has no result: nil for a completed
-// one, and for one that is not terminal.
+// ErrorOf returns the reason why a terminal transfer has no result. It returns nil if the transfer
+// has completed or is not terminal.
 func ErrorOf(t *pb.Transfer) error {
 	switch t.GetStatus() {
 	case pb.Transfer_FAILED:
@@ -112,7 +112,7 @@ func ErrorOf(t *pb.Transfer) error {
 	}
 }
 
-// Terminal reports whether a status is final. Only a retry ends it.
+// Terminal reports whether a status is final. Only a retry takes a transfer out of a final status.
 func Terminal(s pb.Transfer_Status) bool {
 	return s == pb.Transfer_COMPLETED || s == pb.Transfer_CANCELED || s == pb.Transfer_FAILED
 }
@@ -125,14 +125,14 @@ func fromMessage(op, id string, m *pb.Error) *Error {
 	return e
 }
 
-// translate turns an error of Connect into an Error. If the caller's context has ended, that is
-// the reason.
+// translate converts a Connect error to an Error. If the caller's context has ended, the Error
+// reports that as the cause.
 func translate(ctx context.Context, op, id string, err error) *Error {
 	if ctx.Err() != nil {
 		return &Error{Op: op, ID: id, Code: CodeInterrupted, Message: ctx.Err().Error(), Err: context.Cause(ctx)}
 	}
 	if errors.Is(err, http.ErrServerClosed) {
-		// With this error Config.HTTPClient reports that retries are useless.
+		// Config.HTTPClient returns this error to report that retries are useless.
 		return &Error{Op: op, ID: id, Code: CodeUnreachable, Message: err.Error(), Err: err}
 	}
 	var ce *connect.Error

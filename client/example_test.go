@@ -20,15 +20,15 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// A program creates a download and exits. When it is started again it lists what
-// it left under way, and attaches to it.
+// A program creates a download and exits. After a restart, the program lists its unfinished
+// transfers and attaches to them.
 func Example() {
 	ctx := context.Background()
 	service := startService()
 	defer service.close()
 
-	// The first run: create, start, exit. Nothing of it stays but the id, and that
-	// the server knows too.
+	// The first run creates and starts the download, and exits. The program need not save anything:
+	// the server knows the id.
 	first := service.newClient()
 	_, err := first.Create(ctx, &pb.Transfer{
 		Id:          "film",
@@ -40,8 +40,8 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	// The second run, which may be in another process and days later. Listing
-	// changes nothing: the transfer goes on whether anybody lists it or not.
+	// The second run may be a different process, days later. The transfer runs whether or not a
+	// client lists it.
 	again := service.newClient()
 	current, err := again.Current(ctx)
 	if err != nil {
@@ -61,9 +61,9 @@ func Example() {
 	// COMPLETED 100000 bytes <nil>
 }
 
-// A downloader is a transfer that others are made of. Its group says how they
-// run: one after another. Its completion group runs a background task when all
-// have ended, whether the program is there or not: here a webhook.
+// A downloader is a template for transfers. Its transfer group runs them one after another. When
+// all have ended, its completion group runs a background task, here a webhook, even if the program
+// has exited.
 func Example_downloader() {
 	ctx := context.Background()
 	service := startService()
@@ -90,15 +90,14 @@ func Example_downloader() {
 			log.Fatal(err)
 		}
 	}
-	// Without this the task would never run. It comes last, so that a set is not
-	// taken for complete while members are still added; that some of them may have
-	// ended by now makes no difference.
+	// The task runs only if the group is enabled. Enable it last, so that it cannot fire while
+	// members are still being added. It does not matter if some members have already ended.
 	if _, err := c.EnableCompletionGroup(ctx, "album"); err != nil {
 		log.Fatal(err)
 	}
 	service.releaseOrigin()
 
-	// The program could exit here. This is what the receiver is told.
+	// The program could exit here. Print the event that the webhook receives.
 	fmt.Println(<-service.told)
 	// Output:
 	// album: missing FAILED NOT_FOUND, one COMPLETED, two COMPLETED
@@ -137,7 +136,7 @@ func (w *exampleService) newClient() *client.Client {
 	return c
 }
 
-// releaseOrigin lets the origin answer.
+// releaseOrigin lets the origin respond.
 func (w *exampleService) releaseOrigin() { close(w.waiting) }
 
 func (w *exampleService) close() {

@@ -37,7 +37,7 @@ func TestAnErrorNamesAllServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// ReconnectFor may be over before each server was tried.
+	// ReconnectFor may expire before every server has been tried.
 	for _, err := range c.Watch(t.Context(), "a") {
 		if client.CodeOf(err) != client.CodeUnreachable || !strings.Contains(err.Error(), gone) {
 			t.Errorf("Watch: %v", err)
@@ -115,7 +115,7 @@ func collectWatch(t *testing.T, enough int, c *client.Client, ids ...string) (se
 	return seen
 }
 
-// The watched server dies; the next one reports how the transfer ended.
+// The watched server dies; the next server reports how the transfer ended.
 func TestWatchGoesOnWhereTheNextServerIs(t *testing.T) {
 	first := httptest.NewServer(handler(&fakeServer{watch: func(ctx context.Context, _ []string, send func(*pb.Transfer)) error {
 		send(transferIn("a", pb.Transfer_RUNNING, 1))

@@ -27,7 +27,7 @@ type fakeServer struct {
 	create    func(*pb.CreateTransferRequest) (*pb.Transfer, error)
 	list      func(*pb.ListTransfersRequest) (*pb.ListTransfersResponse, error)
 	retry     func(id string) (*pb.Transfer, error)
-	// acknowledge answers updates too.
+	// acknowledge also handles updates.
 	acknowledge func(id string) (*pb.Transfer, error)
 	remove      func(id string) error
 	// skips counts the watches that may skip queued transfers.
@@ -168,7 +168,7 @@ func respond[T any](m *T, err error) (*connect.Response[T], error) {
 	return connect.NewResponse(m), nil
 }
 
-// refusal is an error as a server makes it.
+// refusal returns an error in the form that a server uses.
 func refusal(c connect.Code, code, message string, retryable bool) error {
 	e := connect.NewError(c, errors.New(message))
 	d, err := connect.NewErrorDetail(&pb.Error{Code: code, Message: message, Field: "f", Retryable: retryable})

@@ -6,8 +6,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxFinalStates is how many ended transfers a watch remembers at least. After a reconnect, a
-// watch of all transfers may yield one again that ended before more than twice as many others.
+// maxFinalStates is the minimum number of ended transfers that a watch remembers. After a
+// reconnect, a watch of all transfers may yield a final state again if more than twice that many
+// transfers have ended since.
 const maxFinalStates = 50_000
 
 // finalState identifies one end of a transfer, which may end again after a retry.

@@ -7,21 +7,20 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// CreateGroup makes a transfer group. It is idempotent by name: with one that
-// exists and the same settings it returns the group as it is, with others it
-// fails with "id.conflict".
+// CreateGroup creates a transfer group. It is idempotent by name: if the name exists with the same
+// settings, it returns the existing group; with different settings it fails with "id.conflict".
 func (c *Client) CreateGroup(ctx context.Context, g *pb.Group) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "create group", id: g.GetName()}, &pb.CreateGroupRequest{Group: g})
 }
 
-// Group returns a transfer group with the order of its members. A name that none
-// has fails with "group.not_found".
+// Group returns a transfer group with the order of its members. An unknown name fails with
+// "group.not_found".
 func (c *Client) Group(ctx context.Context, name string) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "get group", id: name}, &pb.GetGroupRequest{Name: name})
 }
 
-// Groups yields all transfer groups by name, fetching page after page. An error
-// ends it.
+// Groups yields all transfer groups, ordered by name. It fetches pages as needed. An error ends the
+// sequence.
 func (c *Client) Groups(ctx context.Context) iter.Seq2[*pb.Group, error] {
 	return pages("", func(token string) ([]*pb.Group, string, error) {
 		page, err := call[*pb.ListGroupsResponse](ctx, c, operation{name: "list groups"},
@@ -30,27 +29,27 @@ func (c *Client) Groups(ctx context.Context) iter.Seq2[*pb.Group, error] {
 	})
 }
 
-// UpdateGroup changes what is present. It is repeated as [Client.Update] is.
+// UpdateGroup changes the fields that are set in req. The request is repeated under the same
+// conditions as [Client.Update].
 func (c *Client) UpdateGroup(ctx context.Context, req *pb.UpdateGroupRequest) (*pb.Group, error) {
 	op := operation{name: "update group", id: req.GetName(), nonIdempotent: req.GetEtag() != ""}
 	return call[*pb.Group](ctx, c, op, req)
 }
 
-// DeleteGroup removes a transfer group; while a member has not ended it fails
-// with "state.conflict". It is repeated as reading is: when the first answer was
-// lost, the repetition fails with "group.not_found".
+// DeleteGroup removes a transfer group. It fails with "state.conflict" if a member has not ended.
+// The request is repeated after a lost response, and may then fail with "group.not_found".
 func (c *Client) DeleteGroup(ctx context.Context, name string) error {
 	_, err := call[*pb.DeleteGroupResponse](ctx, c, operation{name: "delete group", id: name}, &pb.DeleteGroupRequest{Name: name})
 	return err
 }
 
-// PauseGroup lets no member run until ResumeGroup; those that run stop and keep
-// their bytes.
+// PauseGroup keeps all members from running until [Client.ResumeGroup]. Running members stop and
+// keep their bytes.
 func (c *Client) PauseGroup(ctx context.Context, name string) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "pause group", id: name}, &pb.PauseGroupRequest{Name: name})
 }
 
-// ResumeGroup takes back PauseGroup.
+// ResumeGroup undoes [Client.PauseGroup].
 func (c *Client) ResumeGroup(ctx context.Context, name string) (*pb.Group, error) {
 	return call[*pb.Group](ctx, c, operation{name: "resume group", id: name}, &pb.ResumeGroupRequest{Name: name})
 }

@@ -11,21 +11,23 @@ import (
 	"sync"
 )
 
-// maxReason bounds what is read of the reason why a server is not ready, in bytes.
+// maxReason is the maximum number of bytes to read from a response that explains why a server is
+// not ready.
 const maxReason = 1 << 10
 
-// Health is whether one server serves.
+// Health is the readiness of one server.
 type Health struct {
-	// Server is its base URL.
+	// Server is the base URL of the server.
 	Server string
-	// Err is nil when it does; [CodeNotReady] with the server's reason when it
-	// starts, drains or stops, [CodeUnreachable] when it does not answer.
+	// Err is nil if the server is ready. Its code is [CodeNotReady], with the server's reason, if
+	// the server is starting, draining or stopping, and [CodeUnreachable] if the server does not
+	// respond.
 	Err *Error
 }
 
-// Health asks every server, not only one that answers, whether it is ready, and
-// returns the answers in the order of Config.Servers. Bound the wait with ctx:
-// a server that has not answered then is unreachable.
+// Health checks the readiness of every server, and returns the results in the order of
+// [Config.Servers]. Use ctx to limit the wait: a server that has not responded when ctx ends is
+// reported as unreachable.
 func (c *Client) Health(ctx context.Context) []Health {
 	found := make([]Health, len(c.servers))
 	var all sync.WaitGroup
@@ -46,7 +48,7 @@ func (c *Client) checkReady(ctx context.Context, base string) *Error {
 	}
 	resp, err := c.cfg.HTTPClient.Do(r)
 	if err != nil {
-		// The library begins with method and URL, which the caller knows.
+		// net/http prefixes the error with the method and the URL, which the caller already knows.
 		if within := (*url.Error)(nil); errors.As(err, &within) {
 			err = within.Err
 		}

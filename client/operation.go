@@ -6,15 +6,15 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Operation is a handle on a transfer that goes on whether anybody holds the
-// handle or not. It is not safe for concurrent use.
+// Operation is a handle on a transfer. The transfer runs whether or not a handle exists. An
+// Operation is not safe for concurrent use.
 type Operation struct {
 	c    *Client
 	last *pb.Transfer
 }
 
-// Attach returns a handle on an existing transfer: one that this program, an
-// earlier run of it, or somebody else created.
+// Attach returns a handle on an existing transfer, regardless of which program created the
+// transfer.
 func (c *Client) Attach(ctx context.Context, id string) (*Operation, error) {
 	t, err := c.Get(ctx, id)
 	if err != nil {
@@ -32,8 +32,8 @@ func (c *Client) Download(ctx context.Context, t *pb.Transfer) (*Operation, erro
 	return &Operation{c: c, last: created}, nil
 }
 
-// Current returns a handle on each transfer that is not terminal. A program
-// calls it when it starts, to find what it left under way.
+// Current returns a handle on each transfer that is not terminal. A program calls it at startup to
+// find its unfinished transfers.
 func (c *Client) Current(ctx context.Context) ([]*Operation, error) {
 	live := &pb.ListTransfersRequest{Statuses: []pb.Transfer_Status{
 		pb.Transfer_IDLE, pb.Transfer_QUEUED, pb.Transfer_RUNNING, pb.Transfer_PAUSED,
@@ -48,17 +48,17 @@ func (c *Client) Current(ctx context.Context) ([]*Operation, error) {
 	return ops, nil
 }
 
-// ID is the transfer's id.
+// ID returns the id of the transfer.
 func (o *Operation) ID() string { return o.last.GetId() }
 
-// Transfer is what this handle last saw. It must not be changed.
+// Transfer returns the last state that this handle has seen. The caller must not modify it.
 func (o *Operation) Transfer() *pb.Transfer { return o.last }
 
-// Wait calls progress with each state of the transfer, beginning with the
-// present one, until it is terminal; progress may be nil. It returns the last
-// state seen. The error is nil when the transfer completed; it is the
-// transfer's own when that failed (see [ErrorOf]); otherwise the watch ended
-// before the transfer did. When ctx ends the transfer goes on.
+// Wait waits until the transfer is terminal, and returns the last state seen. If progress is not
+// nil, it is called with each state, starting with the current state. The error is nil if the
+// transfer completed, and is the transfer's own error if the transfer failed (see [ErrorOf]). Any
+// other error means that the watch ended before the transfer did. Canceling ctx does not affect the
+// transfer.
 func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.Transfer, error) {
 	for t, err := range o.c.Watch(ctx, o.ID()) {
 		if err != nil {
@@ -72,18 +72,18 @@ func (o *Operation) Wait(ctx context.Context, progress func(*pb.Transfer)) (*pb.
 	return o.last, ErrorOf(o.last)
 }
 
-// Pause stops it until Resume; its bytes are kept.
+// Pause stops the transfer until [Operation.Resume]. The transfer keeps its bytes.
 func (o *Operation) Pause(ctx context.Context) error { return o.update(o.c.Pause(ctx, o.ID())) }
 
-// Resume takes back Pause.
+// Resume undoes [Operation.Pause].
 func (o *Operation) Resume(ctx context.Context) error { return o.update(o.c.Resume(ctx, o.ID())) }
 
-// Cancel ends it for good and removes its bytes.
+// Cancel ends the transfer permanently and removes its bytes.
 func (o *Operation) Cancel(ctx context.Context, reason string) error {
 	return o.update(o.c.Cancel(ctx, o.ID(), reason))
 }
 
-// Acknowledge says that its end was noticed.
+// Acknowledge records that the caller has seen the end of the transfer.
 func (o *Operation) Acknowledge(ctx context.Context) error {
 	return o.update(o.c.Acknowledge(ctx, o.ID()))
 }

@@ -5,8 +5,8 @@ import "iter"
 // pageSize is how many groups or tasks are fetched at a time.
 const pageSize = 500
 
-// pages yields the entries of a list, fetching page after page from the one of a
-// token on. An error ends it.
+// pages yields the entries of a list, starting at the page that token names and fetching further
+// pages as needed. An error ends the sequence.
 func pages[T any](token string, fetch func(token string) (page []T, next string, err error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for token := token; ; {

@@ -9,17 +9,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Read streams the result from offset (in bytes) to its end, following a
-// transfer that is still under way. After a break it goes on where it was, on
-// another server if need be; if the transfer began again meanwhile, so that what
-// was read is not the beginning of what follows, it fails with "source.changed".
-// The reader must be closed; it fails with *[Error].
+// Read streams the result from the byte offset to its end, following a transfer that is still
+// running. After a broken connection the reader resumes, on another server if necessary. If the
+// transfer has restarted meanwhile, so that the remaining bytes may not match those already read,
+// the reader fails with "source.changed". The caller must close the reader. Its errors are of type
+// *[Error].
 func (c *Client) Read(ctx context.Context, id string, offset int64) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	return &reader{c: c, ctx: ctx, cancel: cancel, id: id, offset: offset, restarts: unknownRestarts, retry: newReconnect(c)}
 }
 
-// unknownRestarts is the number of restarts before anything was read.
+// unknownRestarts is the value of reader.restarts until something has been read.
 const unknownRestarts = -1
 
 // reader is an io.ReadCloser for one goroutine.
@@ -28,11 +28,11 @@ type reader struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	id     string
-	// offset is the position of buffered in the result.
+	// offset is the position in the result of the first byte of buffered.
 	offset   int64
 	buffered []byte
 	stream   *connect.ServerStreamForClient[message]
-	// verified: the stream continues the content that was read before.
+	// verified means that the stream continues the content that was read before.
 	verified bool
 	// restarts is the number of restarts of the transfer when it was read.
 	restarts int32
@@ -86,8 +86,9 @@ func (r *reader) receive() *Error {
 	return nil
 }
 
-// verifyContent checks that a new stream continues the content of the one before. It asks the same
-// server after the first piece has arrived, so that the answer is not older than the piece.
+// verifyContent checks that a new stream continues the content of the previous stream. It queries
+// the same server after the first piece has arrived, so that the response is not older than the
+// piece.
 func (r *reader) verifyContent() *Error {
 	at := r.c.servers[r.retry.at]
 	answer, _, err := r.c.try(r.ctx, at, operation{}, &pb.GetTransferRequest{Id: r.id})
@@ -102,8 +103,8 @@ func (r *reader) verifyContent() *Error {
 	return nil
 }
 
-// failure translates an error. That the content has changed is final: the transfer may go on, but
-// the bytes that were read are not part of it.
+// failure translates an error. A change of the content is final: the transfer may continue, but the
+// bytes already read no longer belong to it.
 func (r *reader) failure(err error) *Error {
 	failure := translate(r.ctx, "read transfer", r.id, err)
 	if failure.Code == codeOffset && r.restarts != unknownRestarts {

@@ -56,8 +56,8 @@ func TestReadDoesNotMixContents(t *testing.T) {
 	}
 }
 
-// If a result is now shorter than what was read of it, the content has changed; otherwise the
-// offset was wrong.
+// If the result has become shorter than the bytes already read, the content has changed; otherwise
+// the offset was wrong.
 func TestReadBeyondTheEnd(t *testing.T) {
 	refuse := refusal(connect.CodeOutOfRange, "offset.invalid", "beyond the end", false)
 	short := newReadServer(1)

@@ -13,22 +13,23 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// server is one base URL.
+// server is the client's state for one base URL.
 type server struct {
 	base   string
 	client connect.HTTPClient
-	// methods are those that were called, by the name of their requests. A command calls few.
+	// methods caches the methods called so far, keyed by the name of the request type. A command
+	// calls only a few.
 	methods sync.Map
 }
 
-// method calls one method of a service. All have this one type, not one for
-// each pair of messages as in generated clients: those are a megabyte of code.
+// method calls one method of a service. All methods share this type, because a type for each pair
+// of messages, as in generated clients, adds a megabyte of code.
 type method = connect.Client[message, message]
 
-// message is a request or an answer of any method.
+// message is a request or a response of any method.
 type message struct{ proto.Message }
 
-// method returns the one that takes such requests.
+// method returns the method that accepts requests of the type of req.
 func (s *server) method(req proto.Message) *method {
 	request := req.ProtoReflect().Descriptor()
 	known, ok := s.methods.Load(request.FullName())
@@ -38,7 +39,8 @@ func (s *server) method(req proto.Message) *method {
 	return known.(*method)
 }
 
-// schemaOf finds the method that takes a request. Its service is in the same file.
+// schemaOf finds the method that accepts a request type. The service is declared in the same file
+// as the request.
 func schemaOf(request protoreflect.MessageDescriptor) protoreflect.MethodDescriptor {
 	services := request.ParentFile().Services()
 	for i := range services.Len() {
@@ -57,13 +59,13 @@ func (s *server) newMethod(schema protoreflect.MethodDescriptor) *method {
 		s.client, fmt.Sprintf("%s/%s/%s", s.base, schema.Parent().FullName(), schema.Name()),
 		connect.WithSchema(schema),
 		connect.WithResponseInitializer(newAnswer),
-		// Results are usually compressed already: do not spend CPU on it.
+		// Results are usually compressed already, so compression would waste CPU.
 		connect.WithAcceptCompression("gzip", nil, nil),
 		connect.WithReadMaxBytes(maxMessage),
 	)
 }
 
-// newAnswer gives an answer the type that its method has.
+// newAnswer initializes a response with the output type of its method.
 func newAnswer(spec connect.Spec, answer any) error {
 	output := spec.Schema.(protoreflect.MethodDescriptor).Output()
 	t, err := protoregistry.GlobalTypes.FindMessageByName(output.FullName())
@@ -74,7 +76,7 @@ func newAnswer(spec connect.Spec, answer any) error {
 	return nil
 }
 
-// stream calls a method that answers with many messages.
+// stream calls a server-streaming method.
 func (s *server) stream(ctx context.Context, req proto.Message) (*connect.ServerStreamForClient[message], error) {
 	return s.method(req).CallServerStream(ctx, connect.NewRequest(&message{req}))
 }
@@ -82,8 +84,8 @@ func (s *server) stream(ctx context.Context, req proto.Message) (*connect.Server
 // failures are the last errors by server index; nil for servers that were not tried.
 type failures []*Error
 
-// starting reports whether a server will soon accept the request, or another one has taken over
-// from it.
+// starting reports whether a server refused the request because of its own state. That server, or
+// another that takes over, will soon accept the request.
 func (f failures) starting() bool {
 	for _, e := range f {
 		if e != nil && e.notExecuted() {
@@ -93,8 +95,8 @@ func (f failures) starting() bool {
 	return false
 }
 
-// join returns one error that names all servers tried, with the code of the first one that
-// answered.
+// join returns one error that names all servers tried, with the code from the first server that
+// responded.
 func (f failures) join(servers []*server) *Error {
 	var out Error
 	var texts []string

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Each method takes an answer for the type that it expects, which the compiler does
-// not check: a server that answers all with empty messages shows them all.
+// Each method asserts the type of its response, which the compiler cannot check. A server that
+// responds to every request with an empty message exercises all the assertions.
 func TestAnswersHaveTheExpectedTypes(t *testing.T) {
 	empty := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/proto")

@@ -28,7 +28,7 @@ type fakeSets struct {
 
 	mu    sync.Mutex
 	calls []string
-	// created and statuses are what the latest calls asked for.
+	// created and statuses are the arguments of the latest calls.
 	created  []*pb.CompletionGroup
 	statuses []pb.CompletionGroup_Status
 	// becomes are the successive statuses of a group.
@@ -175,8 +175,8 @@ type outcome struct {
 
 func outcomeOf(text string, err error) outcome { return outcome{text, err} }
 
-// setCalls are all calls for groups and tasks by the name that the server records, with the
-// expected results.
+// setCalls returns all calls for groups and tasks with their expected results, keyed by the name
+// that the server records.
 func setCalls(ctx context.Context, c *client.Client) map[string]func() (got outcome, want string) {
 	g := func(g *pb.Group, err error) outcome { return outcomeOf(g.GetName(), err) }
 	cg := func(g *pb.CompletionGroup, err error) outcome { return outcomeOf(g.GetId(), err) }

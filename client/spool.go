@@ -8,13 +8,12 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// spoolChunk is how much of a source one message carries in bytes.
+// spoolChunk is the number of source bytes in one message.
 const spoolChunk = 256 << 10
 
-// Spool sends what r delivers to the server, which keeps it as the source of an
-// upload that is to be created with upload.spooled. It returns the source's URL
-// and its size in bytes. As r can be read but once, another server is tried only
-// while r was read no further than the first 256 KiB.
+// Spool sends the content of r to the server, which stores it as the source for a later upload with
+// upload.spooled set. It returns the URL of the source and its size in bytes. Because r can be read
+// only once, another server is tried only if no more than the first 256 KiB have been read.
 func (c *Client) Spool(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	src := &spoolSource{r: r}
 	first, err := src.read(make([]byte, spoolChunk))
@@ -52,7 +51,8 @@ func toError(ctx context.Context, err error) *Error {
 // spoolSource delivers a source in pieces.
 type spoolSource struct {
 	r io.Reader
-	// ended: the last piece was read; pastFirst: more than the first piece was read.
+	// ended is set once the last piece has been read, and pastFirst once more than the first piece
+	// has been read.
 	ended, pastFirst bool
 	err              *Error
 }

@@ -9,9 +9,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// CreateSync creates a sync, or finds the sync of that name with the same settings. Other settings
-// fail with "id.conflict" unless the request has Replace. The response has the secret of a webhook
-// that was given none.
+// CreateSync creates a sync, or returns the existing sync with that name and the same settings.
+// Different settings fail with "id.conflict" unless req.Replace is set. If the webhook has no
+// secret, the response contains a generated secret.
 func (c *Client) CreateSync(ctx context.Context, req *pb.CreateSyncRequest) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "create sync", id: req.GetSync().GetName()}, req)
 }
@@ -21,7 +21,7 @@ func (c *Client) Sync(ctx context.Context, name string) (*pb.Sync, error) {
 	return call[*pb.Sync](ctx, c, operation{name: "get sync", id: name}, &pb.GetSyncRequest{Name: name})
 }
 
-// Syncs yields all syncs by name. An error ends the sequence.
+// Syncs yields all syncs, ordered by name. An error ends the sequence.
 func (c *Client) Syncs(ctx context.Context) iter.Seq2[*pb.Sync, error] {
 	return pages("", func(token string) ([]*pb.Sync, string, error) {
 		page, err := call[*pb.ListSyncsResponse](ctx, c, operation{name: "list syncs"}, &pb.ListSyncsRequest{PageSize: pageSize, PageToken: token})
@@ -60,7 +60,7 @@ func (c *Client) DeleteSync(ctx context.Context, name string) error {
 	return err
 }
 
-// ExplainSync says what a sync is doing or waiting for.
+// ExplainSync reports what a sync is doing or waiting for.
 func (c *Client) ExplainSync(ctx context.Context, name string) (*pb.ExplainSyncResponse, error) {
 	return call[*pb.ExplainSyncResponse](ctx, c, operation{name: "explain sync", id: name}, &pb.ExplainSyncRequest{Name: name})
 }
@@ -103,13 +103,15 @@ func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.Sy
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Outcomes: outcomes})
 }
 
-// VerifySync compares the destination of a sync with its index, and with content also reads each file.
-// It yields each file as UNCHANGED, or as FAILED with the difference. An error ends the sequence.
+// VerifySync compares the destination of a sync with its index. If content is true, it also reads
+// each file. It yields each file as UNCHANGED, or as FAILED with the difference. An error ends the
+// sequence.
 func (c *Client) VerifySync(ctx context.Context, name string, content bool) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "verify sync", id: name}, &pb.VerifySyncRequest{Name: name, Content: content})
 }
 
-// syncEntries repeats a failed call only before the first entry: later the sync may have another run.
+// syncEntries retries a failed call only before the first entry, because a later attempt might see
+// a different run.
 func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Message) iter.Seq2[*pb.SyncEntry, error] {
 	return func(yield func(*pb.SyncEntry, error) bool) {
 		for retry, started := newReconnect(c), false; ; {
@@ -139,7 +141,7 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 	}
 }
 
-// receive passes the messages of one stream to take. Done reports that take has returned false.
+// receive calls take for each message of one stream. Done reports whether take returned false.
 func receive[M proto.Message](ctx context.Context, s *server, req proto.Message, take func(M) bool) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stream, err := s.stream(ctx, req)

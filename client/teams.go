@@ -10,7 +10,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Caller returns who the client is to the server: its name, role and namespace.
+// Caller returns the identity of the client as the server sees it: name, role and namespace.
 func (c *Client) Caller(ctx context.Context) (*pb.Caller, error) {
 	return call[*pb.Caller](ctx, c, operation{name: "identify caller"}, &pb.GetCallerRequest{})
 }
@@ -47,7 +47,8 @@ func (c *Client) DeleteNamespace(ctx context.Context, name string) error {
 }
 
 // CreateToken creates a token with a role in the client's namespace, or for the cluster if the role
-// is "monitor" or "operator". With a ttl of 0 the token does not expire. Only this result has the secret.
+// is "monitor" or "operator". With a ttl of 0 the token does not expire. No other call returns the
+// secret.
 func (c *Client) CreateToken(ctx context.Context, name, role string, ttl time.Duration) (*pb.Token, error) {
 	req := &pb.CreateTokenRequest{Name: name, Role: role}
 	if ttl != 0 {
@@ -63,7 +64,7 @@ func (c *Client) Tokens(ctx context.Context) ([]*pb.Token, error) {
 	return list.GetTokens(), err
 }
 
-// RevokeToken removes the token of a name. All nodes refuse the token within 10 seconds.
+// RevokeToken removes the named token. All nodes refuse the token within 10 seconds.
 func (c *Client) RevokeToken(ctx context.Context, name string) error {
 	_, err := call[*pb.RevokeTokenResponse](ctx, c, operation{name: "revoke token"}, &pb.RevokeTokenRequest{Name: name})
 	return err
@@ -74,7 +75,8 @@ func (c *Client) CreateBinding(ctx context.Context, b *pb.Binding) (*pb.Binding,
 	return call[*pb.Binding](ctx, c, operation{name: "create binding"}, &pb.CreateBindingRequest{Binding: b})
 }
 
-// Bindings selects bindings as [Client.Tokens] selects tokens.
+// Bindings returns the bindings of the client's namespace, or all bindings under the same
+// conditions as [Client.Tokens].
 func (c *Client) Bindings(ctx context.Context) ([]*pb.Binding, error) {
 	list, err := call[*pb.ListBindingsResponse](ctx, c, operation{name: "list bindings"}, &pb.ListBindingsRequest{})
 	return list.GetBindings(), err

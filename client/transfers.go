@@ -10,10 +10,10 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Create makes a transfer, and starts it if start is set. It is idempotent by
-// id: with an id that exists and the same settings it returns the transfer as it
-// is, with others it fails with "id.conflict". An empty id gets a new
-// one here, so that a lost answer cannot make two transfers.
+// Create creates a transfer, and starts it if start is true. It is idempotent by id: if the id
+// exists with the same settings, it returns the existing transfer; with different settings it fails
+// with "id.conflict". If the id is empty, the client generates one, so that a lost response cannot
+// create two transfers.
 func (c *Client) Create(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	if t.GetId() == "" {
 		t = proto.CloneOf(t)
@@ -29,9 +29,9 @@ const (
 	maxCreateBytes = 1 << 20
 )
 
-// CreateMany is Create for many transfers, with few calls. The results have the order of the
-// transfers; if one is refused the others are still created. If a call fails, the results of
-// earlier calls are returned.
+// CreateMany is like [Client.Create] for many transfers, and needs only a few calls. The results
+// are in the order of the transfers. If one transfer is refused, the others are still created. If a
+// call fails, the results of the earlier calls are returned.
 func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest) ([]*pb.CreateTransferResult, error) {
 	var results []*pb.CreateTransferResult
 	for rest := req.GetTransfers(); len(rest) > 0; {
@@ -56,21 +56,21 @@ func (c *Client) CreateMany(ctx context.Context, req *pb.CreateTransfersRequest)
 	return results, nil
 }
 
-// Replace is Create, but a download with this id that neither runs nor has completed gets the new
-// settings: another URL, other headers or limits. It continues with its bytes if the content is
-// the same, once it is started, resumed or retried.
+// Replace is like [Client.Create], but applies the new settings, such as the URL, headers or
+// limits, to an existing download with this id that is neither running nor completed. When the
+// download is next started, resumed or retried, it keeps its bytes if the content is the same.
 func (c *Client) Replace(ctx context.Context, t *pb.Transfer, start bool) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "replace transfer", id: t.GetId()},
 		&pb.CreateTransferRequest{Transfer: t, Start: &start, Replace: true})
 }
 
-// Get returns the transfer as it is now.
+// Get returns the current state of a transfer.
 func (c *Client) Get(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "get transfer", id: id}, &pb.GetTransferRequest{Id: id})
 }
 
-// List yields all transfers that match, fetching page after page. The page
-// token of the request is where it begins. An error ends it.
+// List yields all transfers that match filter, starting at the filter's page token. It fetches
+// pages as needed. An error ends the sequence.
 func (c *Client) List(ctx context.Context, filter *pb.ListTransfersRequest) iter.Seq2[*pb.Transfer, error] {
 	req := &pb.ListTransfersRequest{}
 	if filter != nil {
@@ -90,85 +90,84 @@ func (c *Client) Summary(ctx context.Context) (*pb.Summary, error) {
 	return call[*pb.Summary](ctx, c, operation{name: "get summary"}, &pb.GetSummaryRequest{})
 }
 
-// Start lets an idle transfer run. It is repeated like reading is: what runs
-// already stays as it is. When the first answer was lost and the transfer has
-// ended since, the repetition fails with "state.conflict".
+// Start lets an idle transfer run. It has no effect on a running transfer. The request is repeated
+// after a lost response, and then fails with "state.conflict" if the transfer has ended meanwhile.
 func (c *Client) Start(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "start transfer", id: id}, &pb.StartTransferRequest{Id: id})
 }
 
-// Pause stops it until Resume; its bytes are kept. It is repeated as Start is.
+// Pause stops a transfer until [Client.Resume]. The transfer keeps its bytes. The request is
+// repeated as for [Client.Start].
 func (c *Client) Pause(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "pause transfer", id: id}, &pb.PauseTransferRequest{Id: id})
 }
 
-// Resume takes back Pause, and a pause after a recoverable error. It is
-// repeated as Start is.
+// Resume undoes [Client.Pause], and also ends a pause caused by a recoverable error. The request is
+// repeated as for [Client.Start].
 func (c *Client) Resume(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "resume transfer", id: id}, &pb.ResumeTransferRequest{Id: id})
 }
 
-// Cancel ends it for good and removes its bytes. Repeated, it finds the transfer
-// canceled and leaves it so.
+// Cancel ends a transfer permanently and removes its bytes. It is idempotent.
 func (c *Client) Cancel(ctx context.Context, id, reason string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "cancel transfer", id: id},
 		&pb.CancelTransferRequest{Id: id, Reason: reason})
 }
 
-// Retry makes a failed transfer run again with the bytes it has. As a second
-// one could revive a transfer that failed again meanwhile, it is sent to
-// another server only if the first one was not reached.
+// Retry runs a failed transfer again, keeping its bytes. The request is sent to another server only
+// if the first server was not reached, because a second execution could revive a transfer that has
+// failed again meanwhile.
 func (c *Client) Retry(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "retry transfer", id: id, nonIdempotent: true}, &pb.RetryTransferRequest{Id: id})
 }
 
-// Acknowledge says that the end of a transfer was noticed. Repeated, it changes
-// nothing.
+// Acknowledge records that the caller has seen the end of a transfer. It is idempotent.
 func (c *Client) Acknowledge(ctx context.Context, id string) (*pb.Transfer, error) {
 	return call[*pb.Transfer](ctx, c, operation{name: "acknowledge transfer", id: id},
 		&pb.AcknowledgeTransferRequest{Id: id})
 }
 
-// Delete removes a transfer that has ended, with the bytes that a failed one
-// keeps; never its result. When the first answer was lost, the repetition fails
-// with "transfer.not_found": it is gone.
+// Delete removes an ended transfer, and the partial data of a failed transfer. It never removes the
+// result. The request is repeated after a lost response, and may then fail with
+// "transfer.not_found".
 func (c *Client) Delete(ctx context.Context, id string) error {
 	_, err := call[*pb.DeleteTransferResponse](ctx, c, operation{name: "delete transfer", id: id}, &pb.DeleteTransferRequest{Id: id})
 	return err
 }
 
-// Bulk changes many transfers in one way, or reports what it would change. It has no timeout. When
-// it is repeated it continues with the remaining transfers, except that a retry is sent to another
-// server only if the first one was not reached.
+// Bulk applies one action to many transfers, or reports which transfers it would change. It has no
+// timeout. A repeated request continues with the remaining transfers. With the retry action, the
+// request is sent to another server only if the first server was not reached.
 func (c *Client) Bulk(ctx context.Context, req *pb.BulkTransfersRequest) (*pb.BulkTransfersResponse, error) {
 	op := operation{name: "change transfers", noTimeout: true, nonIdempotent: req.GetAction() == pb.BulkTransfersRequest_RETRY}
 	return call[*pb.BulkTransfersResponse](ctx, c, op, req)
 }
 
-// Update changes the fields that are present. Without an etag it can be repeated. With one it
-// applies only to that version, and is sent to another server only if the first one was not
-// reached; the same is true if it appends headers, which would be appended twice.
+// Update changes the fields that are set in req. With an etag, the update applies only to that
+// version of the transfer. A request that has an etag or appends headers is not idempotent, so it
+// is sent to another server only if the first server was not reached.
 func (c *Client) Update(ctx context.Context, req *pb.UpdateTransferRequest) (*pb.Transfer, error) {
 	op := operation{name: "update transfer", id: req.GetId(), nonIdempotent: req.GetEtag() != "" || len(req.GetAppendHeaders()) > 0}
 	return call[*pb.Transfer](ctx, c, op, req)
 }
 
-// Inspect returns what the source of a download is, without creating a transfer.
+// Inspect describes the source of a download without creating a transfer.
 func (c *Client) Inspect(ctx context.Context, req *pb.InspectSourceRequest) (*pb.InspectSourceResponse, error) {
 	return call[*pb.InspectSourceResponse](ctx, c, operation{name: "inspect source", noTimeout: true}, req)
 }
 
-// FindResult returns the completed download whose result is at the destination of t and is what the
-// source has now, or nil if the content must be downloaded. With adopt, a destination for which no
-// download is recorded is accepted if it has the size of the source and is not older.
+// FindResult returns the completed download whose result is at the destination of t and matches the
+// current content of the source. It returns nil if the content must be downloaded. If adopt is
+// true, a destination without a recorded download is accepted if it has the size of the source and
+// is not older.
 func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*pb.Transfer, error) {
 	op := operation{name: "find result", id: t.GetId(), noTimeout: true}
 	res, err := call[*pb.FindResultResponse](ctx, c, op, &pb.FindResultRequest{Transfer: t, Adopt: adopt})
 	return res.GetTransfer(), err
 }
 
-// Explain returns the transfer and, in words, why it does not run, the binding
-// constraint first, or how fast it is and what limits it.
+// Explain returns the transfer and sentences that explain why it is not running, the decisive
+// reason first, or how fast it is running and what limits it.
 func (c *Client) Explain(ctx context.Context, id string) (*pb.Transfer, []string, error) {
 	res, err := call[*pb.ExplainTransferResponse](ctx, c, operation{name: "explain transfer", id: id}, &pb.ExplainTransferRequest{Id: id})
 	if err != nil {

@@ -7,19 +7,20 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Watch yields each of the transfers as it is, then again whenever it changed,
-// and ends when all are terminal. Without ids it watches everything and does
-// not end. It survives broken streams: after a break it goes on, on another
-// server if need be, and yields the current state again. A slow consumer gets
-// fewer states, never old ones after new ones. How a transfer ended is yielded
-// once, whatever breaks; again only if it went on in between. An error is the
-// last thing it yields.
+// Watch yields the current state of each transfer, and a new state after each change. It ends when
+// all the transfers are terminal. Without ids it watches all transfers and does not end. An error
+// ends the sequence.
+//
+// After a broken stream Watch reconnects, to another server if necessary, and yields the current
+// states again. A slow consumer receives fewer states, but never an older state after a newer one.
+// A final state is yielded once, even across reconnects, and again only if the transfer ran again
+// in between.
 func (c *Client) Watch(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return c.watch(ctx, ids, false)
 }
 
-// WatchQueued is [Client.Watch] for transfers that were created as queued a moment ago. It may
-// leave out the first state of those that still are, which saves work for long lists.
+// WatchQueued is like [Client.Watch], for transfers that have just been created and queued. It may
+// omit the initial state of transfers that are still queued, which saves work for long lists.
 func (c *Client) WatchQueued(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return c.watch(ctx, ids, true)
 }
@@ -52,12 +53,12 @@ type watch struct {
 	pending map[string]bool
 	ended   finalStates
 	retry   *reconnect
-	// skipQueued is for the first stream.
+	// skipQueued applies only to the first stream.
 	skipQueued bool
 }
 
-// stream watches on one server. More is false when the consumer has stopped. A stream that ends
-// although transfers are pending was ended by a server that stops, which counts as a failure.
+// stream watches on one server. More is false if the consumer has stopped. If the stream ends while
+// transfers are pending, the server is stopping, which counts as a failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -82,8 +83,8 @@ func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfe
 	return &Error{Op: "watch transfers", Code: CodeUnreachable, Message: "the server ended the stream", Retryable: true}, true
 }
 
-// update stores a state, and reports whether it is new. A state that is not final comes after a
-// final one only if the transfer was retried.
+// update stores a state, and reports whether it is new. A non-final state follows a final state
+// only if the transfer was retried.
 func (w *watch) update(t *pb.Transfer) bool {
 	if Terminal(t.GetStatus()) {
 		delete(w.pending, t.GetId())
@@ -96,7 +97,7 @@ func (w *watch) update(t *pb.Transfer) bool {
 	return true
 }
 
-// remaining returns the pending ids in the order of the caller.
+// remaining returns the pending ids in the order that the caller gave.
 func (w *watch) remaining(ids []string) []string {
 	var left []string
 	for _, id := range ids {

@@ -184,7 +184,7 @@ func TestCurrentAsksForWhatIsNotTerminal(t *testing.T) {
 	}
 }
 
-// After a break nothing is skipped: a transfer that ran may be queued again.
+// After a reconnect no state is skipped, because a transfer that ran may be queued again.
 func TestWatchQueuedSkipsOnlyAtFirst(t *testing.T) {
 	var streams atomic.Int64
 	f := &fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {

@@ -15,11 +15,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Cluster is this node's place among the others. Its methods may be called from
-// any goroutine.
+// Cluster is this node's membership in a cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg Config
-	// log logs until passing is shut.
+	// log writes through the gate passing, and is silent once that gate is shut.
 	log     *slog.Logger
 	passing *gate
 	// id is this instance's memberlist name, addr its gossip address.
@@ -33,27 +32,26 @@ type Cluster struct {
 	topology atomic.Pointer[Topology]
 	failed   chan error
 
-	// ctx ends with Leave or Close, and with it what publishing and wg count;
-	// joins that are under way end with the transport.
+	// ctx is canceled by Leave or Close, which stops the goroutines that publishing and wg count.
+	// Joins in progress end with the transport.
 	ctx            context.Context
 	stop           context.CancelFunc
 	publishing, wg sync.WaitGroup
 
-	// ending lets Leave and Close happen one after the other.
+	// ending serializes Leave and Close.
 	ending sync.Mutex
-	// mu guards the flags, and lets updates happen one after the other.
+	// mu guards the flags and serializes updates.
 	mu           sync.Mutex
 	left, closed bool
 }
 
-// Start listens for gossip and tries once to join the seeds. It returns when the
-// node is in, or after Config.JoinTimeout alone when no seed can be reached:
-// joining then goes on in the background, as it does after every partition.
+// Start listens for gossip and makes one attempt to join the seeds. It returns when the node has
+// joined. If no seed is reachable, it returns after Config.JoinTimeout and keeps trying in the
+// background, as it does after every partition.
 //
-// It fails with *ForeignError or *KeyMismatchError when a seed is reached
-// that does not belong together with this node, with *NameTakenError when
-// another running node has its name, with ErrMetaTooLong, and with what is wrong
-// with the configuration or the address.
+// It fails with *ForeignError or *KeyMismatchError if a reachable seed is incompatible with this
+// node, with *NameTakenError if another running node has the same name, with ErrMetaTooLong, or
+// with an error about the configuration or the address.
 func Start(cfg Config) (*Cluster, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -91,9 +89,8 @@ func build(cfg Config) *Cluster {
 	return c
 }
 
-// enter listens, joins and looks whether the node belongs here. Until it does
-// the others know it as one that is joining and does not count, so that a node
-// with a name that is taken disturbs nobody.
+// enter listens, joins and checks whether the node belongs to the cluster. Until the check passes,
+// other nodes see this node as joining and ignore it, so that a duplicate name disturbs no member.
 func (c *Cluster) enter() error {
 	if err := c.describe(c.cfg.Meta, true); err != nil {
 		return err
@@ -136,7 +133,7 @@ func (c *Cluster) listen() error {
 	return nil
 }
 
-// describe sets what gossip will carry.
+// describe sets the metadata that gossip carries.
 func (c *Cluster) describe(meta Meta, joining bool) error {
 	body, err := meta.encode(joining)
 	if err != nil {
@@ -146,21 +143,20 @@ func (c *Cluster) describe(meta Meta, joining bool) error {
 	return nil
 }
 
-// announce tells the others what the node says of itself. It does not wait until
-// they know.
+// announce sends the node's metadata to the other nodes. It does not wait for delivery.
 func (c *Cluster) announce(meta Meta) error {
 	if err := c.describe(meta, false); err != nil {
 		return err
 	}
-	// The error says that nobody has been told yet: gossip will.
+	// The error only means that no node has been notified yet. Gossip will do that later.
 	_ = c.list.UpdateNode(time.Nanosecond)
 	c.spread()
 	return nil
 }
 
-// Update changes what the node says of itself. What all nodes have in common
-// cannot change. It fails with ErrClosed after Leave or Close, and with
-// ErrMetaTooLong; otherwise the others learn of it by gossip.
+// Update changes the node's metadata, which other nodes learn by gossip. The fields that all nodes
+// have in common cannot change. Update fails with ErrClosed after Leave or Close, and with
+// ErrMetaTooLong.
 func (c *Cluster) Update(meta Meta) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -177,18 +173,18 @@ func (c *Cluster) Update(meta Meta) error {
 // has an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }
 
-// Failed hands out at most one error, a *NameTakenError: another instance of this
-// node's name counts among the others. Whoever reads it must stop the node; its
-// records are the other's.
+// Failed delivers at most one error, a *NameTakenError, when the cluster recognizes a different
+// instance with this node's name. The receiver must stop the node, because the other instance owns
+// its records.
 func (c *Cluster) Failed() <-chan error { return c.failed }
 
 // leaveTimeout bounds the leave message.
 const leaveTimeout = 2 * time.Second
 
-// Leave tells the others that the node goes in good order; topologies are no
-// longer published. It returns when they know, at the deadline of ctx or after
-// two seconds, with an error if they may not know, and does nothing when called
-// again or after Close. Close has to follow.
+// Leave notifies the other nodes of a graceful departure and stops publishing topologies. It
+// returns when they have been notified, at the deadline of ctx, or after two seconds; the error
+// means that they may not have been notified. Leave does nothing when called again or after Close.
+// The caller must call Close afterwards.
 func (c *Cluster) Leave(ctx context.Context) error {
 	c.ending.Lock()
 	defer c.ending.Unlock()
@@ -210,7 +206,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		patience = min(patience, leaveGossipTime)
 	}
 	if !told {
-		// The library wants gossip to have passed it on many times, and rounds are rare.
+		// The library waits until gossip has sent the message many times, and gossip rounds are
+		// infrequent.
 		passing, passed := context.WithCancel(ctx)
 		defer passed()
 		c.wg.Go(func() {
@@ -226,8 +223,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	return nil
 }
 
-// end sets a flag, after which no update begins, and tells whether it or that of
-// a later end was set before.
+// end sets a flag that prevents further updates. It reports whether this flag, or the flag of a
+// later shutdown step, was already set.
 func (c *Cluster) end(flag *bool) (already bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -236,18 +233,18 @@ func (c *Cluster) end(flag *bool) (already bool) {
 	return already
 }
 
-// leaveGossipTime is how long gossip may still spread that the node leaves when all
-// members know already.
+// leaveGossipTime is how long gossip may keep spreading the leave message after all members have
+// been notified.
 const leaveGossipTime = 100 * time.Millisecond
 
-// notifyLeaving tells each member directly, within a time, and whether all could be
-// told. From gossip alone they cannot tell that the node has not died.
+// notifyLeaving notifies each member directly, within a time limit, and reports whether all were
+// notified. Gossip alone does not distinguish leaving from dying.
 func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told bool) {
 	body, err := encodeLeaving(c.id)
 	if err != nil {
 		return false
 	}
-	// Who is only joining may have given up, and learns it from the others.
+	// Skip joining instances. They may have given up, and otherwise learn it from other nodes.
 	others := slices.DeleteFunc(c.instances.others(c.id), func(l instance) bool { return l.joining })
 	answers := make(chan error, len(others))
 	for _, other := range others {
@@ -271,8 +268,8 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 	return told
 }
 
-// Close ends gossip at once and waits for what runs. Without Leave the others
-// find out as they do of a death. It does nothing when called again.
+// Close stops gossip immediately and waits for running goroutines. Without a prior Leave, the other
+// nodes detect this as a failure. Close does nothing when called again.
 func (c *Cluster) Close() error {
 	c.ending.Lock()
 	defer c.ending.Unlock()
@@ -288,8 +285,7 @@ func (c *Cluster) Close() error {
 	return nil
 }
 
-// wait returns when all that was started has ended, and lets nothing be logged
-// after it.
+// wait waits for all goroutines and then disables logging.
 func (c *Cluster) wait() {
 	c.publishing.Wait()
 	c.wg.Wait()
@@ -297,8 +293,8 @@ func (c *Cluster) wait() {
 	c.passing.shut()
 }
 
-// abandon ends what a failed Start has begun. Nobody counts this instance yet, and a
-// leave message only spares the others from probing it.
+// abandon cleans up after a failed Start. No node counts this instance as a member yet, so the
+// leave message only saves the others from probing it.
 func (c *Cluster) abandon() {
 	c.stop()
 	if c.list != nil {
@@ -308,7 +304,7 @@ func (c *Cluster) abandon() {
 	c.wait()
 }
 
-// failedLeaveTimeout is how long a failed Start takes to say that it is gone.
+// failedLeaveTimeout is how long a failed Start may take to announce its departure.
 const failedLeaveTimeout = 300 * time.Millisecond
 
 // keepPublishing publishes topologies as they change.
@@ -332,8 +328,8 @@ func (c *Cluster) keepPublishing() {
 	}
 }
 
-// publish merges gossip and watcher into a topology and tells whether it is
-// another one than before.
+// publish merges the states from gossip and the watcher into a topology, and reports whether the
+// topology has changed.
 func (c *Cluster) publish() bool {
 	lives := c.instances.snapshot(c.cfg.DeadRetention)
 	counted := current(lives)
@@ -353,7 +349,7 @@ func (c *Cluster) publish() bool {
 	return true
 }
 
-// checkName fails this node when another instance of its name counts.
+// checkName fails this node if a different instance with its name takes precedence.
 func (c *Cluster) checkName(counted []instance) {
 	for _, l := range counted {
 		if l.name == c.cfg.Name && l.id != c.id && l.gossip == gossipAlive {
@@ -365,7 +361,7 @@ func (c *Cluster) checkName(counted []instance) {
 	}
 }
 
-// logChanges says which members are new or have changed, and which are absent.
+// logChanges logs the members that are new, changed or absent.
 func (c *Cluster) logChanges(before, now []Member) {
 	known := make(map[string]Member)
 	for _, m := range before {

@@ -30,14 +30,13 @@ const (
 	DefaultDeadRetention    = 10 * time.Minute
 )
 
-// Config is what Start needs to know. Only Name, BindAddr and Meta are
-// required.
+// Config is the configuration for Start. Only Name, BindAddr and Meta are required.
 type Config struct {
-	// Name is stable and unlike those of others: letters, digits, dots, dashes.
+	// Name is the node's stable and unique name. It consists of letters, digits, dots and dashes.
 	Name string
-	// BindAddr is host:port to listen on, for UDP and TCP; port 0 takes a free
-	// one. AdvertiseAddr is host:port as others reach it, by default the same; it
-	// is required where BindAddr stands for all addresses.
+	// BindAddr is the host:port to listen on, for UDP and TCP; port 0 picks a free port.
+	// AdvertiseAddr is the host:port at which other nodes reach this node. It defaults to BindAddr,
+	// and is required if BindAddr is a wildcard address.
 	BindAddr, AdvertiseAddr string
 	// Seeds are host:port of any nodes of the cluster; this node may be among
 	// them. A host name stands for all its addresses.
@@ -46,26 +45,25 @@ type Config struct {
 	Key []byte
 	// Label marks gossip of this kind of cluster, DefaultLabel when empty.
 	Label string
-	// Meta is what the node says of itself at first.
+	// Meta is the node's initial metadata.
 	Meta Meta
 	// Logger may be nil.
 	Logger *slog.Logger
-	// OnTopology, when set, is called with the first topology and after each
-	// change, always from the same goroutine, the first time perhaps before Start
-	// has returned. While it runs, changes are put together. Leave and Close wait
-	// for it, so it must not call them.
+	// OnTopology, if set, is called with the first topology and after each change, always from the
+	// same goroutine. The first call may precede the return of Start. Changes during a call are
+	// coalesced. Leave and Close wait for OnTopology, so it must not call them.
 	OnTopology func(Topology)
 
-	// A member is probed every ProbeInterval; one that does not answer within it,
-	// ProbeTimeout for UDP, is suspected, and given up after SuspicionMult probe
-	// intervals, more in a cluster of more than ten.
+	// A member is probed every ProbeInterval. It becomes suspect if it does not respond within that
+	// interval (within ProbeTimeout for UDP). It is declared dead after SuspicionMult probe
+	// intervals, or later in a cluster of more than ten nodes.
 	ProbeInterval, ProbeTimeout time.Duration
 	SuspicionMult               int
-	// News is passed on at once to some, and every GossipInterval; everything is
-	// compared with one other member every PushPullInterval.
+	// Updates are sent to a few members immediately and then every GossipInterval. The full state
+	// is exchanged with one other member every PushPullInterval.
 	GossipInterval, PushPullInterval time.Duration
-	// RejoinInterval is how often, on average, seeds and remembered peers that
-	// are not alive are joined.
+	// RejoinInterval is the mean interval between attempts to join the seeds and remembered peers
+	// that are not alive.
 	RejoinInterval time.Duration
 	// JoinTimeout bounds the attempt to join that Start makes.
 	JoinTimeout time.Duration
@@ -74,12 +72,12 @@ type Config struct {
 	// DeadRetention is how long a dead member stays in topologies.
 	DeadRetention time.Duration
 
-	// Transport replaces UDP and TCP, Dial the connections of the watcher.
+	// Transport replaces UDP and TCP for gossip. Dial replaces the watcher's dialer.
 	Transport memberlist.Transport
 	Dial      func(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// withDefaults checks a configuration and fills in what it leaves open.
+// withDefaults checks a configuration and fills in the unset fields.
 func (c Config) withDefaults() (Config, error) {
 	if c.Name == "" || strings.ContainsAny(c.Name, idMark+"/ ") {
 		return c, fmt.Errorf("%q cannot be the name of a node", c.Name)
@@ -114,12 +112,12 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// keepAlive has the kernel notice within two seconds that the host at the other end of a
-// connection is lost, which wakes no process.
+// keepAlive makes the kernel detect within two seconds that the remote host of a connection is
+// lost, without waking any process.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 1}
 
-// streamTimeout bounds dialling, and then reading and writing, when everything
-// is compared with another member.
+// streamTimeout limits the dial, and then the reads and writes, of a full state exchange with
+// another member.
 const streamTimeout = 2 * time.Second
 
 // memberlist translates a checked configuration for an instance called id.
@@ -144,8 +142,8 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	out.GossipInterval, out.PushPullInterval = c.GossipInterval, c.PushPullInterval
 	out.TCPTimeout, out.AwarenessMaxMultiplier = streamTimeout, 2
 	out.RetransmitMult = retransmitMult
-	// Packets hold a few hundred bytes, and compressing each costs more than all
-	// else does.
+	// Packets hold a few hundred bytes, and compressing them costs more than all other work
+	// together.
 	out.EnableCompression = false
 	out.Delegate, out.Events, out.Merge, out.Alive, out.Ping = g, g, g, g, g
 	out.Logger = log.New(&logWriter{log: g.log, often: g.often}, "", 0)
@@ -153,19 +151,18 @@ func (c Config) memberlist(ctx context.Context, id string, g *gossip) (*memberli
 	return out, nil
 }
 
-// retransmitMult is how often each node passes news on, times the logarithm of
-// the number of nodes. memberlist's default of 4 leaves out one of five nodes
-// in every few dozen changes, and nodes that could not be reached for a moment,
-// until everything is compared; this costs nothing while there is no news.
+// retransmitMult, multiplied by the logarithm of the number of nodes, is how often each node
+// retransmits an update. With memberlist's default of 4, one of five nodes misses an update every
+// few dozen changes, as do briefly unreachable nodes, until the next full state exchange. The
+// higher value costs nothing while there are no updates.
 const retransmitMult = 20
 
-// suspicionMaxMult is by how much a suspicion that nobody else confirms is
-// longer than one that others do. More would let a death that few see go
-// unnoticed for longer than a lease lasts.
+// suspicionMaxMult is how many times longer an unconfirmed suspicion lasts than a confirmed one.
+// With a higher value, a death that few nodes see could go unnoticed for longer than a lease lasts.
 const suspicionMaxMult = 3
 
-// splitAddr returns IP and port of host:port; a host name is looked up, IPv4
-// first, and an empty one stands for all addresses.
+// splitAddr returns the IP address and port of host:port. A host name is resolved, preferring IPv4;
+// an empty host means all addresses.
 func splitAddr(ctx context.Context, addr string) (ip string, port int, err error) {
 	host, service, err := net.SplitHostPort(addr)
 	if err != nil {

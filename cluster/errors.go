@@ -5,19 +5,19 @@ import (
 	"fmt"
 )
 
-// Errors of calls that come too late or ask for too much.
+// Errors for calls that come too late or exceed a limit.
 var (
-	// ErrClosed: the node has left, or the cluster is closed.
+	// ErrClosed means that the node has left or the cluster is closed.
 	ErrClosed = errors.New("the node has left the cluster")
-	// ErrMetaTooLong: what the node says of itself does not fit into gossip.
+	// ErrMetaTooLong means that the node's metadata does not fit into a gossip message.
 	ErrMetaTooLong = errors.New("what the node says of itself is too long")
 )
 
-// Field is what two nodes of one cluster must have in common.
+// Field names a value that all nodes of a cluster must have in common.
 type Field string
 
-// The fields of Meta that nodes compare. FieldMeta stands for all of them, when
-// what a node says cannot be read.
+// The fields of Meta that nodes compare. FieldMeta stands for all fields when a node's metadata
+// cannot be decoded.
 const (
 	FieldClusterID Field = "cluster id"
 	FieldShards    Field = "shards"
@@ -25,17 +25,17 @@ const (
 	FieldMeta      Field = "meta"
 )
 
-// ListenError says that the gossip address cannot be listened on.
+// ListenError reports a failure to listen on the gossip address.
 type ListenError struct{ Err error }
 
 func (e *ListenError) Error() string { return "listen for gossip: " + e.Err.Error() }
 func (e *ListenError) Unwrap() error { return e.Err }
 
-// ForeignError says that a node does not belong to this cluster.
+// ForeignError reports that a node does not belong to this cluster.
 type ForeignError struct {
 	// Node is the other node's name, Addr its gossip address.
 	Node, Addr string
-	// Field is what differs; Theirs and Ours are its values.
+	// Field is the field that differs; Theirs and Ours are its values.
 	Field        Field
 	Theirs, Ours string
 }
@@ -52,12 +52,12 @@ func (e *ForeignError) Error() string {
 	return fmt.Sprintf("node %s says of itself what this version cannot read: is it godwit?", e.Node)
 }
 
-// KeyMismatchError says that a seed was reached and that it and this node do
-// not understand each other: keys or labels differ, or it is no gossip address.
+// KeyMismatchError reports that a seed was reached but cannot communicate with this node. Either
+// the keys or labels differ, or the address is not a gossip address.
 type KeyMismatchError struct {
 	// Seed is the address as configured.
 	Seed string
-	// Err is what the connection said.
+	// Err is the error of the connection.
 	Err error
 }
 
@@ -67,9 +67,9 @@ func (e *KeyMismatchError) Error() string {
 
 func (e *KeyMismatchError) Unwrap() error { return e.Err }
 
-// NameTakenError says that another running node has this node's name.
+// NameTakenError reports that another running node has this node's name.
 type NameTakenError struct {
-	// Name is the name of both, Addr the other's gossip address.
+	// Name is the shared name, and Addr is the other node's gossip address.
 	Name, Addr string
 }
 

@@ -10,9 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// gossip is what memberlist calls. It copies what it is told into the instance table
-// and returns: callbacks run under memberlist's locks, and what they are handed
-// changes later.
+// gossip implements memberlist's callbacks. They copy their arguments into the instance table and
+// return, because they run under memberlist's locks and the arguments change later.
 type gossip struct {
 	instances *instanceTable
 	ours      Meta
@@ -22,15 +21,15 @@ type gossip struct {
 
 	mu   sync.Mutex
 	meta []byte
-	// foreign are the latest refusals, for who waits for a join to return:
-	// memberlist flattens errors to text.
+	// foreign has the latest refusals for the caller of a join, because memberlist flattens errors
+	// to text.
 	foreign []*ForeignError
 }
 
 // maxForeign is how many refusals are kept.
 const maxForeign = 16
 
-// describe changes what the node says of itself.
+// describe changes the node's metadata.
 func (g *gossip) describe(meta []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -53,11 +52,11 @@ func (g *gossip) NotifyMsg(body []byte) {
 	g.loads.receive(body)
 }
 
-// GetBroadcasts implements memberlist.Delegate: there are none of ours.
+// GetBroadcasts implements memberlist.Delegate. This package has no broadcasts.
 func (g *gossip) GetBroadcasts(int, int) [][]byte { return nil }
 
-// LocalState implements memberlist.Delegate: it passes leave messages on to those who could
-// not be told, such as a node that was just joining.
+// LocalState implements memberlist.Delegate. It relays leave messages to nodes that missed them,
+// such as a node that was just joining.
 func (g *gossip) LocalState(bool) []byte { return encodeLeft(g.instances.departed()) }
 
 // MergeRemoteState implements memberlist.Delegate.
@@ -77,15 +76,15 @@ func (g *gossip) NotifyUpdate(n *memberlist.Node) {
 	}
 }
 
-// NotifyLeave implements memberlist.EventDelegate. Whether the node died or left
-// cannot be told from what memberlist hands over; those who leave say so before.
+// NotifyLeave implements memberlist.EventDelegate. The argument does not show whether the node died
+// or left, so a leaving node sends its own message first.
 func (g *gossip) NotifyLeave(n *memberlist.Node) {
 	g.instances.dead(n.Name)
 	g.loads.forget(n.Name)
 }
 
-// NotifyAlive implements memberlist.AliveDelegate: a foreigner that gossip
-// brings along never becomes a member.
+// NotifyAlive implements memberlist.AliveDelegate. It keeps a foreign node that arrives by gossip
+// from becoming a member.
 func (g *gossip) NotifyAlive(n *memberlist.Node) error {
 	if foreign := g.check(n); foreign != nil {
 		return foreign
@@ -93,8 +92,8 @@ func (g *gossip) NotifyAlive(n *memberlist.Node) error {
 	return nil
 }
 
-// NotifyMerge implements memberlist.MergeDelegate: both sides of a join refuse
-// it when one of the nodes that the peer holds to be alive is foreign.
+// NotifyMerge implements memberlist.MergeDelegate. Both sides reject a join if any node that the
+// peer considers alive is foreign.
 func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 	for _, n := range peers {
 		if n.State == memberlist.StateLeft {
@@ -138,24 +137,24 @@ func (g *gossip) refusals() []*ForeignError {
 	return slices.Clone(g.foreign)
 }
 
-// spreadTo is how many others are told at once.
+// spreadTo is how many nodes are notified immediately.
 const spreadTo = 3
 
-// spread tells some others at once what gossip has to pass on, which travels with
-// every ping. They do the same, and the next round of gossip reaches who was left out.
+// spread immediately pings a few nodes, because every ping carries the pending gossip. Those nodes
+// do the same, and the next gossip round reaches the rest.
 func (c *Cluster) spread() {
 	others := c.instances.others(c.id)
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	givenUp := c.instances.justGivenUp()
 	if len(givenUp) > 0 && len(others) > 0 {
-		// Another member may know that who was given up has left in good order.
+		// Another member may know that the node declared dead has left gracefully.
 		c.wg.Go(func() { _ = c.join(others[0].addr()) })
 	}
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// Who was given up is told too: if it lives, its second answer says so, before a
-	// topology calls it dead.
+	// Notify the nodes declared dead too. If such a node is alive, its second response shows that
+	// before a topology reports it as dead.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

@@ -11,21 +11,20 @@ import (
 	"time"
 )
 
-// Bounds of what is remembered.
+// Limits of the instance table.
 const (
-	// maxDeparted is how many instances that ended are kept, the latest ones.
+	// maxDeparted is how many of the most recently ended instances are kept.
 	maxDeparted = 256
 	// maxPeers is how many addresses are remembered for joining again.
 	maxPeers = 1024
-	// peerMemory is how long an address is joined again after its node was last
-	// alive.
+	// peerMemory is how long attempts to rejoin an address continue after its node was last alive.
 	peerMemory = 24 * time.Hour
 )
 
-// instanceTable is what gossip has told, written by memberlist's callbacks and read by
-// our loops. Nothing here waits: callbacks run under memberlist's locks.
+// instanceTable holds the instances known from gossip. Memberlist's callbacks write it and this
+// package's loops read it. No method blocks, because the callbacks run under memberlist's locks.
 type instanceTable struct {
-	// kick holds one token when something has changed, ended when an instance has ended.
+	// kick holds one token after any change; ended holds one token after an instance has ended.
 	kick, ended chan struct{}
 
 	mu        sync.Mutex
@@ -54,7 +53,7 @@ func signal(c chan<- struct{}) {
 	}
 }
 
-// alive takes in that an instance is there, or says something new of itself.
+// alive records that an instance is alive or has new metadata.
 func (l *instanceTable) alive(id string, ip net.IP, port uint16, meta Meta, joining bool) {
 	defer l.wake()
 	l.mu.Lock()
@@ -75,10 +74,10 @@ func (l *instanceTable) alive(id string, ip net.IP, port uint16, meta Meta, join
 	l.peers[fresh.addr()] = now
 }
 
-// dead takes in that gossip has given an instance up.
+// dead records that gossip has declared an instance dead.
 func (l *instanceTable) dead(id string) { l.end(id, gossipDead) }
 
-// left takes in that an instance has ended in good order.
+// left records that an instance has left gracefully.
 func (l *instanceTable) left(id string) { l.end(id, gossipLeft) }
 
 func (l *instanceTable) end(id string, how gossipState) {
@@ -136,8 +135,7 @@ func (l *instanceTable) forgetPeers(now time.Time) {
 	}
 }
 
-// others returns the instances that gossip holds to be alive, without that of this
-// id, ordered by id.
+// others returns the instances that gossip considers alive, except self, ordered by id.
 func (l *instanceTable) others(self string) []instance {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -151,7 +149,7 @@ func (l *instanceTable) others(self string) []instance {
 	return list
 }
 
-// justGivenUp returns the instances that gossip has given up within the last second.
+// justGivenUp returns the instances that gossip has declared dead within the last second.
 func (l *instanceTable) justGivenUp() (list []instance) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -163,7 +161,7 @@ func (l *instanceTable) justGivenUp() (list []instance) {
 	return list
 }
 
-// departed returns the ids of those who have left in good order.
+// departed returns the ids of the instances that have left gracefully.
 func (l *instanceTable) departed() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,8 +174,7 @@ func (l *instanceTable) departed() []string {
 	return ids
 }
 
-// absent returns those of the given addresses, and of the remembered ones, where
-// no instance is alive.
+// absent returns the given and remembered addresses at which no instance is alive.
 func (l *instanceTable) absent(addrs []string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -196,7 +193,7 @@ func (l *instanceTable) absent(addrs []string) []string {
 	return slices.Sorted(maps.Keys(wanted))
 }
 
-// isAlive tells whether an instance is alive at a gossip address.
+// isAlive reports whether an instance is alive at a gossip address.
 func (l *instanceTable) isAlive(addr string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -211,7 +208,7 @@ func (l *instanceTable) isAlive(addr string) bool {
 // addr is the instance's gossip address, host:port.
 func (l instance) addr() string { return net.JoinHostPort(l.ip.String(), strconv.Itoa(int(l.port))) }
 
-// idMark stands between name and instance in a memberlist name.
+// idMark separates the name from the instance in a memberlist name.
 const idMark = "@"
 
 // nameOf returns the member's name that a memberlist name begins with.

@@ -16,17 +16,16 @@ import (
 
 // Bounds of joining.
 const (
-	// patience is how long Start goes on waiting for other seeds when one has
-	// let it in.
+	// patience is how long Start keeps waiting for other seeds after joining one.
 	patience = 500 * time.Millisecond
-	// A seed that hangs up is asked hangUps times, hangUpPause apart, before it
-	// is taken as one that does not understand us: it may be just ending.
+	// A seed that closes the connection may be shutting down. It is tried hangUps times,
+	// hangUpPause apart, before it is considered incompatible.
 	hangUps     = 3
 	hangUpPause = 200 * time.Millisecond
 	// Each round joins at most maxRejoins addresses, rejoinsAtOnce at a time.
 	maxRejoins    = 16
 	rejoinsAtOnce = 4
-	// resolveEvery is how long the addresses of a seed's name are believed.
+	// resolveEvery is how long the resolved addresses of a seed are cached.
 	resolveEvery = 30 * time.Second
 )
 
@@ -61,16 +60,15 @@ func (s *seed) resolve(ctx context.Context) ([]string, error) {
 	return s.addrs, nil
 }
 
-// joinResult is what an attempt to join one address came to; err is nil when it
-// succeeded or when nobody was reached.
+// joinResult is the result of an attempt to join one address. err is nil if the attempt succeeded
+// or the address was unreachable.
 type joinResult struct {
 	joined bool
 	err    error
 }
 
-// firstJoin tries all seeds once. It fails when one of them is reached and
-// refuses us or is refused by us; that none is reached is no error, because a
-// whole cluster may be starting.
+// firstJoin tries all seeds once. It fails if a reachable seed and this node are incompatible.
+// Reaching no seed is not an error, because the whole cluster may be starting.
 func (c *Cluster) firstJoin() error {
 	ctx, stop := context.WithTimeout(c.ctx, c.cfg.JoinTimeout)
 	defer stop()
@@ -136,13 +134,13 @@ func (c *Cluster) tryJoin(ctx context.Context, configured, addr string) joinResu
 	}
 }
 
-// join compares everything with the node at an address.
+// join exchanges the full state with the node at an address.
 func (c *Cluster) join(addr string) error {
 	_, err := c.list.Join([]string{addr})
 	if err == nil {
 		return nil
 	}
-	// memberlist decorates errors over several lines.
+	// memberlist formats errors over several lines.
 	_, text, ok := strings.Cut(err.Error(), "failed to join ")
 	if !ok {
 		return err
@@ -150,8 +148,7 @@ func (c *Cluster) join(addr string) error {
 	return errors.New(strings.TrimSpace(text))
 }
 
-// foreign finds the refusal that a failed join was about. memberlist hands on
-// its text only.
+// foreign finds the refusal that caused a failed join, because memberlist returns only its text.
 func (c *Cluster) foreign(err error) error {
 	for _, f := range c.gossip.refusals() {
 		if strings.Contains(err.Error(), f.Error()) {
@@ -161,16 +158,16 @@ func (c *Cluster) foreign(err error) error {
 	return nil
 }
 
-// hasHungUp tells whether the far end closed the connection: so does a node
-// with another label, and one that is ending.
+// hasHungUp reports whether the remote end closed the connection, as a node does that has a
+// different label or is shutting down.
 func hasHungUp(err error) bool {
 	return slices.ContainsFunc([]string{"EOF", "connection reset by peer", "broken pipe"}, func(end string) bool {
 		return strings.HasSuffix(err.Error(), end)
 	})
 }
 
-// isUndecodable tells whether one side could not read what the other sent: the
-// gossip keys differ, or only one side has one.
+// isUndecodable reports whether one side could not decode the other's message, because the gossip
+// keys differ or only one side has a key.
 func isUndecodable(err error) bool {
 	return slices.ContainsFunc([]string{
 		"no installed keys could decrypt", "encryption is not configured", "encryption is configured but",
@@ -178,8 +175,8 @@ func isUndecodable(err error) bool {
 	}, func(sign string) bool { return strings.Contains(err.Error(), sign) })
 }
 
-// nameTaken looks for another instance of our name that answers. One that gossip
-// merely has not given up yet does not.
+// nameTaken looks for another instance with this node's name that responds. An ended instance that
+// gossip has not yet declared dead does not respond.
 func (c *Cluster) nameTaken() error {
 	for _, other := range c.instances.others(c.id) {
 		if other.name == c.cfg.Name && !other.joining && other.addr() != c.addr && c.sameInstance(other) {
@@ -189,7 +186,7 @@ func (c *Cluster) nameTaken() error {
 	return nil
 }
 
-// pings is how often an instance is asked whether it is there: a packet may be lost.
+// pings is how many times an instance is pinged, because a packet may be lost.
 const pings = 2
 
 // sameInstance asks whether the process at an instance's gossip address is that instance. It
@@ -203,20 +200,21 @@ func (c *Cluster) sameInstance(l instance) bool {
 	return false
 }
 
-// ping tells whether an instance answers, within ProbeTimeout.
+// ping reports whether an instance responds within ProbeTimeout.
 func (c *Cluster) ping(l instance) bool {
 	_, err := c.list.Ping(l.id, &net.UDPAddr{IP: l.ip, Port: int(l.port)})
 	return err == nil
 }
 
-// rejoin joins seeds and remembered peers that are not alive, again and again:
-// memberlist does not heal a partition by itself.
+// rejoin periodically joins the seeds and remembered peers that are not alive, because memberlist
+// does not heal a partition automatically.
 func (c *Cluster) rejoin() {
 	for {
 		half := c.cfg.RejoinInterval / 2
 		sleep(c.ctx, half+rand.N(2*half))
 		for c.ctx.Err() == nil && !c.joinAbsent() {
-			// Nobody is missing until a node dies, or a seed's name gets another address.
+			// No peer is missing until a node dies or a seed's name resolves to a different
+			// address.
 			select {
 			case <-c.ctx.Done():
 			case <-c.instances.ended:
@@ -229,8 +227,8 @@ func (c *Cluster) rejoin() {
 	}
 }
 
-// joinAbsent joins some of the absent, chosen by chance when there are many, and tells
-// whether there are any.
+// joinAbsent joins absent peers, or a random subset if there are many, and reports whether any are
+// absent.
 func (c *Cluster) joinAbsent() (any bool) {
 	absent := c.instances.absent(c.seedAddrs())
 	if len(absent) == 0 {
@@ -242,7 +240,7 @@ func (c *Cluster) joinAbsent() (any bool) {
 	round.SetLimit(rejoinsAtOnce)
 	for _, addr := range absent {
 		round.Go(func() error {
-			// One that was joined may have brought the others along.
+			// Joining an earlier address may have revealed this one.
 			if c.ctx.Err() != nil || c.instances.isAlive(addr) {
 				return nil
 			}
@@ -270,7 +268,7 @@ func (c *Cluster) seedAddrs() []string {
 	return all
 }
 
-// checkSeed says what is wrong with an entry of Config.Seeds.
+// checkSeed validates an entry of Config.Seeds.
 func checkSeed(addr string) error {
 	_, port, err := net.SplitHostPort(addr)
 	if err == nil {

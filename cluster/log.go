@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// logWriter turns memberlist's lines, "[WARN] memberlist: …", into records.
-// Debug lines pass as they are; of all others each offender, or where none is
-// named each text, gets one a minute.
+// logWriter turns memberlist's lines, "[WARN] memberlist: …", into log records. Debug lines are not
+// limited. Other lines are limited to one per minute for each offending host, or for each text if
+// the line names no host.
 type logWriter struct {
 	log   *slog.Logger
 	often *limiter
 }
 
-// noise begins lines that say nothing or that we say better.
+// noise has the prefixes of lines that are uninformative or that this package logs better.
 var noise = []string{
 	"Stream connection", "Initiating push/pull sync", // every join
 	"Got ping for unexpected node",                     // another instance had this address before
@@ -27,8 +27,8 @@ var noise = []string{
 	"Using dynamic bind port",
 }
 
-// logLevels are ours for memberlist's. What it calls an error is trouble of the
-// world, a stranger with another key for one, and no defect.
+// logLevels maps memberlist's levels to slog levels. Its errors are external problems, such as a
+// foreign node with a different key, and not defects.
 var logLevels = map[string]slog.Level{
 	"[DEBUG] ": slog.LevelDebug,
 	"[INFO] ":  slog.LevelInfo,
@@ -37,7 +37,7 @@ var logLevels = map[string]slog.Level{
 	"[ERROR] ": slog.LevelWarn,
 }
 
-// Write takes one line and never fails.
+// Write logs one line and never fails.
 func (w *logWriter) Write(line []byte) (int, error) {
 	text, level := strings.TrimSpace(string(line)), slog.LevelWarn
 	for prefix, l := range logLevels {
@@ -58,8 +58,8 @@ func isNoise(text string) bool {
 	return slices.ContainsFunc(noise, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
 }
 
-// logKey returns the host that a line ends with, "… from=host:port", without
-// its port, which is another one for each connection, or else the line.
+// logKey returns the host from a line that ends with "from=host:port", or else the whole line. The
+// port is omitted because it differs for each connection.
 func logKey(text string) string {
 	_, addr, ok := strings.Cut(text, "from=")
 	if !ok {
@@ -71,14 +71,14 @@ func logKey(text string) string {
 	return addr
 }
 
-// gate is what all records pass until it is shut: goroutines and timers of
-// memberlist outlive its end by seconds, and what they log then comes too late.
+// gate passes log records until it is shut. Memberlist's goroutines and timers keep logging for
+// seconds after its shutdown.
 type gate struct {
 	mu     sync.RWMutex
 	isShut bool
 }
 
-// shut lets nothing pass any more, and returns when nothing is passing.
+// shut blocks further records and waits for the records in progress.
 func (g *gate) shut() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -117,14 +117,14 @@ const (
 	logEvery   = time.Minute
 )
 
-// limiter lets one event a minute through for each key.
+// limiter allows one event per minute for each key.
 type limiter struct {
 	mu   sync.Mutex
 	last map[string]time.Time
 }
 
-// allow tells whether the event may pass. With too many keys in one minute it
-// refuses new ones rather than grow.
+// allow reports whether the event may pass. With too many keys in one minute, it rejects new keys
+// rather than grow.
 func (l *limiter) allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

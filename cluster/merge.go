@@ -8,55 +8,55 @@ import (
 	"time"
 )
 
-// gossipState is what gossip says of an instance.
+// gossipState is the state of an instance according to gossip.
 type gossipState int
 
 const (
-	// gossipLeft: it left in good order. Final for this instance.
+	// gossipLeft means that the instance left gracefully. This state is final.
 	gossipLeft gossipState = iota
 	gossipDead
 	gossipAlive
 )
 
-// instance is one process that gossip has told of.
+// instance is one process known from gossip.
 type instance struct {
 	// id is its name in memberlist, name@xxxxxxxx.
 	id, name string
 	meta     Meta
-	// joining instances do not count yet.
+	// joining is set for an instance that is not a member yet.
 	joining bool
 	gossip  gossipState
-	// since is when gossip became what it is.
+	// since is when the gossip state last changed.
 	since time.Time
 	ip    net.IP
 	port  uint16
 }
 
-// connState is what the watcher has seen of an instance.
+// connState is the state of an instance according to the watcher.
 type connState int
 
 const (
-	// untried: it has not tried yet, or the instance has no address to try.
+	// untried means that the watcher has not dialed yet, or the instance has no address to dial.
 	untried connState = iota
-	// connected: a connection stands.
+	// connected means that a connection is open.
 	connected
-	// unreachable: connecting fails in a way that proves nothing.
+	// unreachable means that dialing fails inconclusively.
 	unreachable
 	// refused: the port is closed, so the process has ended.
 	refused
 )
 
-// connKey names what a state is of: an instance under a new incarnation or at
-// another address is looked at afresh.
+// connKey identifies the subject of a connState. An instance with a new incarnation or a different
+// address starts with a new state.
 type connKey struct {
 	id, incarnation, addr string
 }
 
 func (l instance) key() connKey { return connKey{l.id, l.meta.Incarnation, l.meta.RemoteAddr} }
 
-// outranks tells whether l counts and not other, both of one name. A later
-// epoch counts, dead or alive. Within one epoch one that lives counts, and between
-// two that live the greater incarnation, so that all nodes choose alike.
+// outranks reports whether l takes precedence over other, which has the same name. The later epoch
+// wins, dead or alive. Within an epoch a live instance wins, and between two live instances the
+// greater incarnation wins, so that all nodes choose alike.
 func (l instance) outranks(other instance) bool {
 	return cmp.Or(
 		cmp.Compare(l.meta.Epoch, other.meta.Epoch),
@@ -66,8 +66,8 @@ func (l instance) outranks(other instance) bool {
 	) > 0
 }
 
-// current returns the instance that counts of each name that has one, ordered by
-// name. Those that left are among them: they keep older ones from coming back.
+// current returns the instance that takes precedence for each name, if any, ordered by name.
+// Instances that left are included, so that older instances cannot reappear.
 func current(lives []instance) []instance {
 	best := make(map[string]instance)
 	for _, l := range lives {
@@ -78,8 +78,7 @@ func current(lives []instance) []instance {
 	return slices.SortedFunc(maps.Values(best), func(a, b instance) int { return cmp.Compare(a.name, b.name) })
 }
 
-// members merges what gossip says with what the watcher has seen: the members
-// of a topology.
+// members merges the states from gossip and the watcher into the members of a topology.
 func members(lives []instance, seen map[connKey]connState) []Member {
 	var list []Member
 	for _, l := range current(lives) {
@@ -101,9 +100,9 @@ func (l instance) member(s connState) Member {
 	}
 }
 
-// memberState is the table of gossip and watcher. A closed port proves more than
-// gossip knows; a connection that stands proves less than gossip's silence does,
-// because a stopped process keeps it.
+// memberState combines the states from gossip and the watcher. A closed port overrides gossip. An
+// open connection does not override a lack of gossip responses, because a frozen process keeps its
+// connections.
 func memberState(h gossipState, s connState, draining bool) (state State, gone bool) {
 	switch {
 	case s == refused:

@@ -13,8 +13,7 @@ import (
 // memberlist panics above it.
 const maxMeta = 512
 
-// Meta is what a node says of itself; see [Member] for the fields that are
-// there too.
+// Meta is the metadata that a node announces. See [Member] for the fields that both types have.
 type Meta struct {
 	Incarnation              string
 	Epoch                    uint64
@@ -23,15 +22,15 @@ type Meta struct {
 	Weight                   int
 	Draining, Cordoned, Held bool
 
-	// ClusterID is the identity of the state store, Shards the number of shards
-	// in it. Protocol tells versions apart that cannot work together. Nodes that
-	// differ in any of them refuse each other.
+	// ClusterID is the identity of the state store, and Shards is its number of shards. Protocol
+	// distinguishes incompatible versions. Nodes that differ in any of these fields reject each
+	// other.
 	ClusterID        string
 	Shards, Protocol uint32
 }
 
-// encode returns what gossip carries, at most maxMeta bytes. Joining says that
-// the node does not count yet.
+// encode encodes the metadata for gossip, in at most maxMeta bytes. joining marks a node that is
+// not a member yet.
 func (m Meta) encode(joining bool) ([]byte, error) {
 	body, err := proto.Marshal(&clusterv1.Meta{
 		Incarnation: m.Incarnation, Epoch: m.Epoch,
@@ -49,7 +48,7 @@ func (m Meta) encode(joining bool) ([]byte, error) {
 	return body, nil
 }
 
-// decodeMeta reads what gossip brought from another node.
+// decodeMeta decodes the metadata of another node.
 func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 	var wire clusterv1.Meta
 	if err := proto.Unmarshal(body, &wire); err != nil {
@@ -64,8 +63,8 @@ func decodeMeta(body []byte) (m Meta, joining bool, err error) {
 	}, wire.GetJoining(), nil
 }
 
-// differs says in what a peer that says theirs does not belong to ours; nil
-// when it does.
+// differs returns an error naming the field in which a peer's metadata is incompatible with m, or
+// nil.
 func (m Meta) differs(theirs Meta, node, addr string) *ForeignError {
 	foreign := &ForeignError{Node: node, Addr: addr}
 	switch {
@@ -81,7 +80,7 @@ func (m Meta) differs(theirs Meta, node, addr string) *ForeignError {
 	return foreign
 }
 
-// encodeLeaving is the note with which a node says that it leaves.
+// encodeLeaving encodes the message with which a node announces that it is leaving.
 func encodeLeaving(id string) ([]byte, error) {
 	body, err := proto.Marshal(&clusterv1.Note{Kind: &clusterv1.Note_Leaving{Leaving: id}})
 	if err != nil {
@@ -90,7 +89,7 @@ func encodeLeaving(id string) ([]byte, error) {
 	return body, nil
 }
 
-// decodeLeaving returns who leaves, or "" for a note of another kind.
+// decodeLeaving returns the id of the leaving instance, or "" for a different kind of message.
 func decodeLeaving(body []byte) string {
 	var note clusterv1.Note
 	if err := proto.Unmarshal(body, &note); err != nil {
@@ -99,7 +98,7 @@ func decodeLeaving(body []byte) string {
 	return note.GetLeaving()
 }
 
-// encodeLeft tells who has left.
+// encodeLeft encodes the ids of the instances that have left.
 func encodeLeft(ids []string) []byte {
 	body, err := proto.Marshal(&clusterv1.State{Left: ids})
 	if err != nil {
@@ -108,7 +107,7 @@ func encodeLeft(ids []string) []byte {
 	return body
 }
 
-// decodeLeft reads what encodeLeft has written, nothing of what it cannot read.
+// decodeLeft is the inverse of encodeLeft. It returns no ids for invalid input.
 func decodeLeft(body []byte) []string {
 	var state clusterv1.State
 	if err := proto.Unmarshal(body, &state); err != nil {

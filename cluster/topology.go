@@ -3,9 +3,9 @@ package cluster
 import "godwit/cluster/placement"
 
 type (
-	// Topology is who is in the cluster.
+	// Topology lists the members of the cluster.
 	Topology = placement.Topology
-	// Member is one node of it.
+	// Member is one node of a cluster.
 	Member = placement.Member
 	// State is how this node sees a member.
 	State = placement.State

@@ -13,9 +13,9 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// netTransport carries gossip over UDP and TCP on one port. That of memberlist takes 64 KiB of
-// new memory for each packet, half of the CPU time of an idle node, and lets what it has dialed
-// go on for seconds after its end.
+// netTransport carries gossip over UDP and TCP on one port. Memberlist's own transport allocates 64
+// KiB for each packet, which takes half the CPU time of an idle node, and leaves dialed connections
+// open for seconds after shutdown.
 type netTransport struct {
 	tcp     *net.TCPListener
 	udp     *net.UDPConn
@@ -29,14 +29,14 @@ type netTransport struct {
 }
 
 const (
-	// bindAttempts is how often a free port is looked for that both UDP and TCP
-	// have.
+	// bindAttempts is the number of attempts to find a port that is free for both UDP and TCP.
 	bindAttempts = 10
 	// maxPacket is the greatest size of a UDP packet.
 	maxPacket = 1 << 16
-	// packetBuffer is how many bytes may wait to be read: more than the kernel's usual.
+	// packetBuffer is the size of the receive buffer in bytes, which is above the kernel's usual
+	// default.
 	packetBuffer = 2 << 20
-	// listenPause is how long nothing is accepted after an error, such as too many open files.
+	// listenPause is how long accepting pauses after an error, such as too many open files.
 	listenPause = 100 * time.Millisecond
 )
 

@@ -12,30 +12,29 @@ import (
 
 // Times of the watcher.
 const (
-	// secondLook is how long after a first refusal the port is tried again: one
-	// may hit a listener that is just being replaced.
+	// secondLook is the delay before a port is dialed again after the first refusal, because the
+	// listener may just be being replaced.
 	secondLook = 50 * time.Millisecond
 	// dialTimeout bounds one attempt.
 	dialTimeout = time.Second
-	// Attempts that fail are repeated after minPause and then ever more rarely,
-	// at least every maxPause.
+	// Failed attempts are retried with a backoff that grows from minPause to maxPause.
 	minPause = 250 * time.Millisecond
 	maxPause = 2 * time.Second
-	// steadyAfter is how long a connection lasts that is worth dialling again at
-	// once; one that ends sooner waits like a failed attempt.
+	// steadyAfter is how long a connection must last to be redialed immediately. A shorter
+	// connection is followed by a backoff, like a failed attempt.
 	steadyAfter = time.Second
 )
 
 // dialFunc connects to host:port.
 type dialFunc func(ctx context.Context, addr string) (net.Conn, error)
 
-// watcher holds a connection to each member and says what became of it. While it
-// stands nothing is sent: the far end closing it is news, and a port that then
-// refuses connections suggests that the process has ended.
+// watcher holds a connection to each member and reports its state. Nothing is sent on the
+// connection. If the remote end closes it and the port then refuses connections, the process has
+// probably ended.
 type watcher struct {
 	dial dialFunc
-	// sameInstance asks whether the process that is reached at an instance's gossip
-	// address is that instance; it waits no longer than some probes take.
+	// sameInstance checks whether the process at an instance's gossip address is that instance. It
+	// waits no longer than a few probes take.
 	sameInstance func(instance) bool
 	// changed is called after a state changed.
 	changed func()
@@ -46,12 +45,12 @@ type watcher struct {
 	wg      sync.WaitGroup
 }
 
-// watchedConn is what goes on for one instance.
+// watchedConn is the watcher's state for one instance.
 type watchedConn struct {
 	stop context.CancelFunc
-	// hangUp ends the connection that stands, if one does.
+	// hangUp closes the open connection, if any.
 	hangUp context.CancelFunc
-	// dead is whether gossip has given the instance up.
+	// dead is set if gossip has declared the instance dead.
 	dead bool
 }
 
@@ -63,9 +62,9 @@ func newWatcher(dial dialFunc, sameInstance func(instance) bool, changed func())
 	}
 }
 
-// watch makes the given instances the ones that are watched, until ctx ends. The
-// connection to one that gossip has given up is replaced: if the host has gone,
-// the old one may stand for minutes.
+// watch sets the instances that are watched until ctx ends. The connection to an instance that
+// gossip has declared dead is replaced, because the old connection may stay open for minutes if the
+// host is gone.
 func (w *watcher) watch(ctx context.Context, lives []instance) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -96,7 +95,7 @@ func (w *watcher) watch(ctx context.Context, lives []instance) {
 	}
 }
 
-// states returns a copy of what has been seen.
+// states returns a copy of the observed states.
 func (w *watcher) states() map[connKey]connState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -109,11 +108,11 @@ func (w *watcher) state(key connKey) connState {
 	return w.seen[key]
 }
 
-// wait returns when all watching has ended, after the contexts have.
+// wait waits until all watching has stopped, which happens after the contexts end.
 func (w *watcher) wait() { w.wg.Wait() }
 
-// setState keeps what was seen. That a process has ended stays true until it shows
-// that it has not, so that only a connection revokes it.
+// setState records an observed state. Once a process is known to have ended, only a successful
+// connection changes that state.
 func (w *watcher) setState(key connKey, s connState) {
 	w.mu.Lock()
 	before := w.seen[key]
@@ -159,9 +158,9 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	}
 }
 
-// holdConn notes that a connection stands, holds it until it breaks, and tells
-// whether it lasted. After a refusal the port may be open for another instance of
-// the node, which says nothing of this one.
+// holdConn records an open connection, holds it until it breaks, and reports whether it lasted.
+// After a refusal, an open port may belong to a different instance of the node, and so proves
+// nothing about this instance.
 func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (lasted bool) {
 	defer conn.Close()
 	if w.state(l.key()) == refused && !w.sameInstance(l) {
@@ -177,14 +176,14 @@ func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (last
 	w.mu.Unlock()
 	began := time.Now()
 	if err := readUntilClosed(ctx, conn); errors.Is(err, syscall.ETIMEDOUT) {
-		// The host is silent. To dial it in vain would take another second.
+		// The host is silent, and a failing dial would take another second.
 		w.setState(l.key(), unreachable)
 	}
 	return time.Since(began) >= steadyAfter
 }
 
-// backoff is the waiting between attempts that fail: secondLook, minPause, then
-// twice as long each time up to maxPause.
+// backoff is the delay between failed attempts: secondLook, then minPause, then doubling up to
+// maxPause.
 type backoff struct {
 	last time.Duration
 }
@@ -207,8 +206,8 @@ func (w *watcher) connect(ctx context.Context, addr string) (net.Conn, error) {
 	return w.dial(ctx, addr)
 }
 
-// readUntilClosed reads from a connection until it breaks or ctx ends, and returns why it
-// broke. What the far end says is of no interest.
+// readUntilClosed reads from a connection until it breaks or ctx ends, and returns why it broke.
+// The data is discarded.
 func readUntilClosed(ctx context.Context, conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	ignored := make([]byte, 512)
@@ -219,7 +218,7 @@ func readUntilClosed(ctx context.Context, conn net.Conn) error {
 	}
 }
 
-// sleep waits, or until ctx ends.
+// sleep waits for d or until ctx ends.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

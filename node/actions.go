@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// taskActions are what background tasks of this node act on: receivers, commands and
-// channels of its configuration.
+// taskActions are the targets of this node's background tasks: webhook receivers, and the commands
+// and channels of the configuration.
 type taskActions struct {
 	scopes   *scopes
 	commands *command.Runner
@@ -39,8 +39,8 @@ func (o *taskActions) hasChannel(name string) bool {
 	return ok
 }
 
-// forTasks is how the actors see them. Cluster names the source of events, address the
-// API in their links.
+// forTasks returns the actions in the form that the actors use. The argument cluster names the
+// source of events, and address is the API address in their links.
 func (o *taskActions) forTasks(cluster, address string) actors.TaskActions {
 	finished := func(id string, at time.Time, c *actors.Completion, data []byte, err error) (webhook.Event, error) {
 		return webhook.Event{
@@ -80,8 +80,8 @@ func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, tas
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
 
-// notice is the event of a notification: a text for people, with the tag that
-// replaces earlier ones and the time at which it loses its interest.
+// notice returns the event for a notification: a human-readable text, a tag with which it replaces
+// earlier notifications, and an expiry time.
 func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, error) {
 	data := struct {
 		Text            string     `json:"text"`

@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// SSH is what a person has set up for ssh, and what a service is given for SFTP.
+// SSH holds a user's ssh setup, or the SFTP settings of a service.
 type SSH = callers.SSH
 
 // newResolver registers all backends with the settings of the node, of a namespace or of one command.

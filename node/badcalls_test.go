@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// methods are all calls of the API but streams, as "Service/Method".
+// methods returns all API methods except streams, as "Service/Method".
 func methods(t *testing.T) []string {
 	t.Helper()
 	var out []string
@@ -39,7 +39,7 @@ func methods(t *testing.T) []string {
 	return out
 }
 
-// Every call is as strict as any other.
+// All calls are equally strict.
 func TestStrictCalls(t *testing.T) {
 	b := startBad(t, nil)
 	for _, method := range methods(t) {
@@ -47,7 +47,7 @@ func TestStrictCalls(t *testing.T) {
 			"", "null", "[]", `"x"`, "NaN", "1", "{", "{}x", "{}{}", "\xef\xbb\xbf{}", "{\"x\":\"\xff\"}", `{"CANARY":1}`,
 			`{"id":"a","id":"b"}`, strings.Repeat("[", 100_000), strings.Repeat(`{"id":`, 100_000), `{/**/}`,
 		} {
-			// Whatever has no id refuses that as an unknown field.
+			// A method without an id rejects it as an unknown field.
 			if got := b.ask(method, body); got.status != http.StatusBadRequest || got.code() != errcode.JSON && got.code() != errcode.ID {
 				t.Errorf("%s %.40q: %d %s", method, body, got.status, got.body)
 			}
@@ -99,7 +99,7 @@ func zipped(t *testing.T, text string) string {
 	return out.String()
 }
 
-// TestListsOfAllKinds asks each list for pages that there are not.
+// TestListsOfAllKinds requests nonexistent pages from each list.
 func TestListsOfAllKinds(t *testing.T) {
 	b, other := startBad(t, nil), startBad(t, nil)
 	lists := []string{"TransferService/ListTransfers", "GroupService/ListGroups", "CompletionService/ListCompletionGroups", "TaskService/ListTasks"}
@@ -132,7 +132,7 @@ func TestListsOfAllKinds(t *testing.T) {
 		} {
 			b.want(errcode.PageToken, list, `{"pageToken":"`+forged+`"}`)
 		}
-		// Another cluster's key made it.
+		// The token was created with another cluster's key.
 		other.want(errcode.PageToken, list, `{"pageToken":"`+token+`"}`)
 		tokens[list] = token
 	}
@@ -174,7 +174,7 @@ func TestStaleEtags(t *testing.T) {
 	b.want(errcode.NotFound, "TransferService/UpdateTransfer", `{"id":"none","limitRate":"4096","etag":"x"}`)
 }
 
-// What grows has a bound, and says so.
+// Everything that can grow has a limit, and reports when the limit is reached.
 func TestQuotas(t *testing.T) {
 	b := startBad(t, nil)
 	for i := range 1000 {
@@ -192,8 +192,8 @@ func TestQuotas(t *testing.T) {
 	b.want(errcode.Policy, createCompletion, `{"completionGroup":{"policy":"QUORUM","quorum":100001}}`)
 }
 
-// TestHiddenCharacters refuses what could act on a terminal, and leaves alone
-// what only looks like markup.
+// TestHiddenCharacters checks that characters that could control a terminal are refused, and that
+// text that only looks like markup is unchanged.
 func TestHiddenCharacters(t *testing.T) {
 	b := startBad(t, nil)
 	for _, text := range []string{`\u001b[31m`, `\u009b31m`, `\u0007`, `a\nb`, `\u202e`, `\u2066`, `\u0000`, strings.Repeat("a", 257), strings.Repeat("a", 1<<20)} {
@@ -219,7 +219,7 @@ func TestHiddenCharacters(t *testing.T) {
 	}
 }
 
-// TestGRPCThatDoesNotFit calls a real node as a client that is no gRPC library.
+// TestGRPCThatDoesNotFit calls a real node with handwritten gRPC requests.
 func TestGRPCThatDoesNotFit(t *testing.T) {
 	b := startBad(t, nil)
 	for _, row := range []struct{ name, path, message, status string }{

@@ -31,8 +31,8 @@ func program(t *testing.T, body string) string {
 	return path
 }
 
-// pipe makes a FIFO and returns its path and a function that waits until nobody
-// has it open for writing.
+// pipe creates a FIFO and returns its path and a function that waits until no process has it open
+// for writing.
 func pipe(t *testing.T) (path string, closed func() error) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "fifo")
@@ -79,7 +79,7 @@ func TestSwappedProgram(t *testing.T) {
 	if got.code() != errcode.ExecFailed || got.Output != "" || got.Task.Status != "PENDING" {
 		t.Errorf("a file that became a link: %+v", got)
 	}
-	// A link was followed when the configuration was loaded.
+	// The symbolic link was resolved when the configuration was loaded.
 	if got := b.fire("c2", `"exec":"link"`); got.code() != "" || got.Output != "good\n" {
 		t.Errorf("a link that leads elsewhere: %+v", got)
 	}
@@ -141,7 +141,7 @@ commands:
 	if got := b.fire("c3", `"exec":"forking"`); got.code() != "" || got.ExitCode == nil || *got.ExitCode != 0 {
 		t.Errorf("forking: %+v", got)
 	}
-	// Children have it open for as long as they live.
+	// Child processes keep the FIFO open for as long as they live.
 	if err := errors.Join(endlessGone(), forkingGone()); err != nil {
 		t.Error(err)
 	}

@@ -48,14 +48,14 @@ type shownTask struct {
 	Submitted      []string
 }
 
-// attempt is one of its attempts.
+// attempt is one attempt of a task.
 type attempt struct {
 	StatusCode int
 	ExitCode   *int
 	Output     string
 	Error      *struct{ Code errcode.Code }
 	EndTime    *string
-	// Task is what it belongs to.
+	// Task is the task of the attempt.
 	Task shownTask `json:"-"`
 }
 
@@ -225,7 +225,7 @@ func TestSecretsOfWebhooks(t *testing.T) {
 			t.Errorf("shown: %s", a.body)
 		}
 	}
-	// One of ours is shown to whoever had it made, this once.
+	// A generated secret is returned only once, to the caller that created the group.
 	made, _ := b.want("", createCompletion, `{"completionGroup":{"id":"d",`+hookField(b.origin.URL("/hook"))+`}}`).field("webhook.secret").(string)
 	again := b.want("", createCompletion, `{"completionGroup":{"id":"d",`+hookField(b.origin.URL("/hook"))+`}}`)
 	if len(made) < 40 || again.field("webhook.secret") != "" {
@@ -239,7 +239,7 @@ func TestSecretsOfWebhooks(t *testing.T) {
 	nowhere(t, b.cfg.DataDir, string(raw), made)
 }
 
-// nowhere looks for texts in all files below a folder.
+// nowhere checks that no file below a folder contains any of the texts.
 func nowhere(t *testing.T, dir string, texts ...string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
@@ -259,12 +259,12 @@ func nowhere(t *testing.T, dir string, texts ...string) {
 	}
 }
 
-// received are the deliveries that a handler was sent.
+// received returns a channel with the deliveries that the handler for path receives.
 func received(o *webtest.Origin, path string, status func(n int) int) chan *http.Request {
 	out := make(chan *http.Request, 100)
 	var n atomic.Int64
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// The origin has read the body; it keeps what came.
+		// The origin has already read the body, and keeps a copy.
 		all := o.Requests()
 		r = &http.Request{Header: r.Header, Body: io.NopCloser(bytes.NewReader(all[len(all)-1].Body))}
 		w.WriteHeader(status(int(n.Add(1))))
@@ -285,7 +285,7 @@ func TestDeliveriesCannotBeForged(t *testing.T) {
 		c.Channels = map[string]config.Channel{"ops": {Webhook: origin.URL("/hook"), SecretFile: file}}
 	})
 	b.want(errcode.ID, createCompletion, `{"completionGroup":{"id":"a.b"}}`)
-	// The id of a transfer may have a dot, that of a delivery has none.
+	// The id of a transfer may contain a dot, but the id of a delivery does not.
 	b.want("", createTransfer, strings.Replace(b.transferOf("a.b", `,"notifications":[{"channel":"ops","success":"{id}"}]`), "false", "true", 1))
 	r := <-deliveries
 	body, err := io.ReadAll(r.Body)
@@ -313,7 +313,7 @@ func TestDeliveriesCannotBeForged(t *testing.T) {
 			t.Errorf("%s: %v", row.name, err)
 		}
 	}
-	// A delivery by hand has the same id and another signature.
+	// A manual redelivery has the same id and a different signature.
 	b.until("TaskService/GetTask", fmt.Sprintf(`{"id":%q}`, r.Header.Get("Webhook-Id")), func(a answer) bool { return a.field("status") == "SUCCEEDED" })
 	b.want("", "TaskService/RedeliverTask", fmt.Sprintf(`{"id":%q}`, r.Header.Get("Webhook-Id")))
 	if again := <-deliveries; again.Header.Get("Webhook-Id") != r.Header.Get("Webhook-Id") {

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// badNode is a real node that is asked as a script would ask it.
+// badNode is a real node that tests call as a script would.
 type badNode struct {
 	*Node
 	t      *testing.T
@@ -38,13 +38,13 @@ func startBad(t *testing.T, change func(*config.Config)) *badNode {
 	return b
 }
 
-// answer is what came back.
+// answer is a response of the node.
 type answer struct {
 	status int
 	body   string
 }
 
-// field returns a field of the answer, "a.b" for one within another.
+// field returns a field of the response. The path "a.b" selects a nested field.
 func (a answer) field(path string) any {
 	var v any
 	_ = json.Unmarshal([]byte(a.body), &v)
@@ -55,7 +55,7 @@ func (a answer) field(path string) any {
 	return v
 }
 
-// code is the stable code of a failure, "" of a success.
+// code returns the stable code of a failure, or "" for a success.
 func (a answer) code() errcode.Code {
 	var f struct{ Details []struct{ Debug pb.Error } }
 	if a.status == http.StatusOK || json.Unmarshal([]byte(a.body), &f) != nil || len(f.Details) != 1 {
@@ -74,7 +74,7 @@ func (b *badNode) send(verb, path, body string, pairs ...string) answer {
 	for i := 0; i < len(pairs); i += 2 {
 		req.Header.Set(pairs[i], pairs[i+1])
 	}
-	// Where a redirect leads to is another request.
+	// Do not follow redirects: the target would be a different request.
 	resp, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
 		return answer{body: err.Error()}
@@ -88,7 +88,7 @@ func (b *badNode) ask(method, body string) answer {
 	return b.send(http.MethodPost, "/godwit.v1."+method, body)
 }
 
-// want asks and wants a success (code "") or a failure with this code.
+// want makes a call and expects a failure with the given code, or success if code is "".
 func (b *badNode) want(code errcode.Code, method, body string) answer {
 	b.t.Helper()
 	status := http.StatusOK
@@ -102,7 +102,7 @@ func (b *badNode) want(code errcode.Code, method, body string) answer {
 	return got
 }
 
-// until asks again and again until the answer is as it should be.
+// until repeats a call until fine accepts the response.
 func (b *badNode) until(method, body string, fine func(answer) bool) answer {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), 30*time.Second)
@@ -144,7 +144,7 @@ const (
 	enable           = "CompletionService/EnableCompletionGroup"
 )
 
-// kinds are how each kind of resource is created with a label, and found.
+// kinds describes how to create each kind of resource with a label, and how to find it.
 func (b *badNode) kinds() []resource {
 	return []resource{
 		{createTransfer, "TransferService/GetTransfer", func(id, label string) string {
@@ -276,7 +276,7 @@ func TestEnabledCompletionGroup(t *testing.T) {
 	if got.field("members.canceled") != 2.0 || got.field("task.status") != "SUCCEEDED" || got.field("task.attempts") != 1.0 {
 		t.Errorf("%s", got.body)
 	}
-	// It has decided, once and for all.
+	// The group's decision is final.
 	if again := b.want("", enable, `{"id":"c"}`); again.field("status") != "DONE" {
 		t.Errorf("%s", again.body)
 	}
@@ -292,7 +292,7 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 		t.Helper()
 		got := b.want(code, "TransferService/"+name+"Transfer", `{"id":"`+id+`"}`)
 		now := got.field("status")
-		// What was queued may run already.
+		// A queued transfer may already be running.
 		if code == "" && now != status && (status != "QUEUED" || now != "RUNNING") {
 			t.Errorf("%s %s: %s", name, id, got.body)
 		}

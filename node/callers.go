@@ -110,8 +110,8 @@ func (t asCaller) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.transport.RoundTrip(r)
 }
 
-// toEarlierVersion sends requests to a node that would use its own settings for them. It refuses
-// those that name S3 or SFTP.
+// toEarlierVersion sends requests to a node of an earlier version, which would use its own settings
+// for them. It refuses requests that name S3 or SFTP.
 type toEarlierVersion struct{ transport }
 
 // RoundTrip implements [http.RoundTripper].

@@ -145,8 +145,8 @@ func TestCommandsUseTheirOwnServerAndKeys(t *testing.T) {
 	two.wantKeys(t, "guest")
 }
 
-// A transfer is not resumed with the keys that the command which takes the node over has for another
-// server. The same command with new keys finishes it.
+// If a command with keys for a different server takes over the node, the transfer is not resumed
+// with those keys. The original command, rerun with new keys, finishes the transfer.
 func TestTransferWaitsForItsCommand(t *testing.T) {
 	dir := t.TempDir()
 	store := newKeyedStore(t, func(op, key string) s3test.Fault {

@@ -15,14 +15,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestContinueFrom goes on from first bytes that another program has left, at the
-// destination or elsewhere, and only from right ones.
+// TestContinueFrom checks that a download resumes from the first bytes that another program has
+// left, at the destination or elsewhere, but only if those bytes are correct.
 func TestContinueFrom(t *testing.T) {
 	const size, left, compared = 8 << 20, 5 << 20, 64 << 10
 	for name, c := range map[string]struct {
 		// damage is the offset of a byte of the file that is wrong, -1 for none.
 		damage int
-		// there: the file lies at the destination; vouched: a checksum is declared.
+		// there means that the file is at the destination, vouched that a checksum is declared.
 		there, vouched bool
 		// served is how many bytes are fetched; code is the error, "" for none.
 		served int64

@@ -14,14 +14,14 @@ import (
 // Files in the data dir of a command. Each has an incarnation in its first line, followed by what
 // the Go runtime printed when that incarnation crashed.
 const (
-	// crashFile belongs to the running process, lastCrashFile to the last one that crashed.
+	// crashFile belongs to the running process, and lastCrashFile to the last process that crashed.
 	crashFile     = "node.crash"
 	lastCrashFile = "last-crash.log"
 )
 
-// recordCrashes makes the runtime copy its report of a fatal error into the data dir, which tells a
-// crash from a kill. It returns the incarnation that crashed last, "" for none. The caller holds the
-// lock of the data dir until it has called stopRecordingCrashes.
+// recordCrashes makes the runtime copy its report of a fatal error into the data dir, so that a
+// crash can be distinguished from a kill. It returns the incarnation that crashed last, or "". The
+// caller must hold the lock of the data dir until it has called stopRecordingCrashes.
 func (n *Node) recordCrashes(incarnation string) (crashed string) {
 	current, last := filepath.Join(n.cfg.DataDir, crashFile), filepath.Join(n.cfg.DataDir, lastCrashFile)
 	var err error
@@ -53,8 +53,8 @@ func (n *Node) stopRecordingCrashes() {
 	}
 }
 
-// crashedIncarnation returns the incarnation of a file with a report, or "". SIGQUIT causes a report
-// too, but it comes from a user.
+// crashedIncarnation returns the incarnation in a file that has a crash report, or "". A report
+// caused by SIGQUIT is ignored, because that signal comes from a user.
 func crashedIncarnation(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

@@ -30,40 +30,40 @@ const (
 	SeverityError   Severity = "error"
 )
 
-// Finding is one thing that Doctor looked at.
+// Finding is the result of one check of Doctor.
 type Finding struct {
-	// Area is what was looked at: "configuration", "addresses", "data dir", "state store", "remotes",
-	// "teams", "objects in …" or "files in …".
+	// Area is the subject of the check: "configuration", "addresses", "data dir", "state store",
+	// "remotes", "teams", "objects in …" or "files in …".
 	Area string `json:"area"`
-	// Check is the single check within it.
+	// Check names the check within the area.
 	Check    string   `json:"check"`
 	Severity Severity `json:"severity"`
-	// Detail says for a person what was seen, without secrets.
+	// Detail describes the result for users, without secrets.
 	Detail string `json:"detail"`
 }
 
-// Report is what Doctor found, in the order in which it looked.
+// Report lists the findings of Doctor in the order of the checks.
 type Report struct {
 	Findings []Finding `json:"findings"`
 }
 
-// Safe tells that a node may run with the configuration: nothing is an error.
+// Safe reports whether a node may run with the configuration, that is, whether no finding is an
+// error.
 func (r Report) Safe() bool {
 	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Severity == SeverityError })
 }
 
-// DoctorConfig says what to look at.
+// DoctorConfig specifies what Doctor checks.
 type DoctorConfig struct {
 	config.Config
-	// Buckets are looked at as places of results; the one of an S3 state store
-	// always is.
+	// Buckets are checked as destinations for results. The bucket of an S3 state store is always
+	// checked.
 	Buckets []string
 }
 
-// Doctor looks at a configuration, without running it: permissions, the state
-// store's promises, and the places where results go. It writes and removes
-// small records and objects; it makes the state folder where it is missing, as
-// a node would.
+// Doctor checks a configuration without running it. It checks permissions, the guarantees of the
+// state store, and the destinations for results. It writes and removes small records and objects,
+// and creates a missing state folder as a node would.
 func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 	d := &doctor{ctx: ctx}
 	full, err := cfg.Validate()
@@ -92,7 +92,7 @@ func (d *doctor) add(area, check string, severity Severity, detail string) {
 	d.report.Findings = append(d.report.Findings, Finding{area, check, severity, detail})
 }
 
-// note adds an error, or that all is well.
+// note adds a finding for err or, if err is nil, a successful finding with the text well.
 func (d *doctor) note(area, check string, err error, well string) {
 	if err != nil {
 		d.add(area, check, SeverityError, err.Error())
@@ -113,7 +113,7 @@ func (d *doctor) probed(area string, report storage.Report) {
 	}
 }
 
-// machine looks at what a node finds on its machine when it starts.
+// machine checks the parts of the machine that a node needs when it starts.
 func (d *doctor) machine(cfg config.Config) {
 	d.files(cfg)
 	d.addresses(cfg)
@@ -151,7 +151,7 @@ func (d *doctor) secretsKey(cfg config.Config) {
 	d.note(area, "secrets key", err, "it can be used; keep a copy, sealed records cannot be read without it")
 }
 
-// files reads what else a node reads when it starts.
+// files reads the other files that a node reads when it starts.
 func (d *doctor) files(cfg config.Config) {
 	n := &Node{cfg: cfg}
 	err := n.openCredentials()
@@ -164,7 +164,7 @@ func (d *doctor) files(cfg config.Config) {
 	d.note("configuration", "files", err, "certificates, tokens and keys can be read")
 }
 
-// addresses tries to listen where a node would, unless one does.
+// addresses attempts to listen on the node's addresses, unless a node is already running.
 func (d *doctor) addresses(cfg config.Config) {
 	const area = "addresses"
 	path := filepath.Join(cfg.DataDir, serveLock)
@@ -200,7 +200,7 @@ func (d *doctor) stateStore(cfg config.Config, state config.StateStore) {
 		d.add(area, "open", SeverityError, err.Error())
 		return
 	}
-	// Where it does not answer, every check would say the same again.
+	// If the store does not respond, every check would report the same error.
 	if _, err := records.Get(d.ctx, statestore.ProbePrefix+"/reach"); errors.Is(err, storage.ErrUnavailable) || errors.Is(err, storage.ErrDenied) {
 		d.add(area, "reach", SeverityError, err.Error())
 		return
@@ -223,14 +223,14 @@ func (d *doctor) fileRoots(cfg config.Config) {
 		}
 		name := filepath.Join(root, ".godwit-probe-"+rand.Text())
 		d.probed(area, storage.ProbeObjects(d.ctx, files, name))
-		// The store removes it if it can; what is left is ours alone.
+		// The store removes the probe if it can. Anything that remains belongs only to this check.
 		_ = os.Remove(name)
 		d.features(area, root)
 	}
 }
 
-// features looks for what makes a file system fast and safe for us; godwit
-// copes without.
+// features checks for optional features that make a file system fast and safe for godwit. godwit
+// also works without them.
 func (d *doctor) features(area, folder string) {
 	missing := map[bool]Severity{true: SeverityOK, false: SeverityWarning}
 	for _, f := range fileFeatures(folder) {

@@ -29,7 +29,7 @@ func TestDoctorOnAGoodConfiguration(t *testing.T) {
 	}
 	r := Doctor(t.Context(), DoctorConfig{Config: free(config.Config{DataDir: data, FileRoots: []string{root}})})
 	for _, f := range r.Findings {
-		// What a store promises of objects is for its own tests.
+		// The store's own tests cover its guarantees for objects.
 		if f.Severity == SeverityError && f.Area != "files in "+root {
 			t.Errorf("%+v", f)
 		}
@@ -67,7 +67,7 @@ func TestDoctorFindsFaults(t *testing.T) {
 	}
 }
 
-// A store that does not answer is one finding, not one for each promise.
+// A store that does not respond gives one finding, not one per guarantee.
 func TestDoctorSaysOnceThatAStoreDoesNotAnswer(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "id")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "key")
@@ -85,13 +85,13 @@ func TestDoctorSaysOnceThatAStoreDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// free has a configuration listen where there is room.
+// free makes a configuration listen on free ports.
 func free(c config.Config) config.Config {
 	c.APIAddr, c.RemoteAddr, c.GossipAddr = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	return c
 }
 
-// What keeps a node from starting is an error, before its first start too.
+// Anything that prevents a node from starting is an error, even before the node's first start.
 func TestDoctorFindsWhatServeRefuses(t *testing.T) {
 	dir := t.TempDir()
 	bad := filepath.Join(dir, "bad")

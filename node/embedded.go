@@ -22,23 +22,23 @@ import (
 	"godwit/storage/recordlog"
 )
 
-// lockFile and socketFile lie in the data dir of an embedded node.
+// lockFile and socketFile are in the data dir of an embedded node.
 const (
 	lockFile   = "node.lock"
 	socketFile = "node.sock"
 )
 
-// attachPause is how long Attach waits before it looks again, while another
-// process is about to serve or about to end.
+// attachPause is how long Attach waits before it checks again while another process is about to
+// serve or to exit.
 const attachPause = 50 * time.Millisecond
 
-// embeddedName is the node name of all processes that share a data dir: each
-// continues what the one before left.
+// embeddedName is the node name of all processes that share a data dir, so that each process
+// resumes the work of its predecessor.
 const embeddedName = "local"
 
-// EmbedConfig says which data dir to share, and how the node in it works if this process is the one
-// to run it. Login, Netrc, SSH and the environment of this process apply to the transfers of this
-// attachment, whichever process runs the node.
+// EmbedConfig specifies the data dir to share, and the settings of its node in case this process
+// runs the node. Login, Netrc, SSH and the environment of this process apply to the transfers of
+// this attachment, whichever process runs the node.
 type EmbedConfig struct {
 	// DataDir holds state, key, lock and socket. Required.
 	DataDir string
@@ -48,36 +48,35 @@ type EmbedConfig struct {
 	// Slots and MemoryBudget are as in [config.Config].
 	Slots        int
 	MemoryBudget config.ByteSize
-	// Login tells the user's login at a host that a mirror or redirect leads to; nil
-	// for none.
+	// Login, if not nil, returns the user's login at a host that a mirror or redirect leads to.
 	Login func(host string) (name, password string, ok bool)
 	// Netrc is the path of the file that Login reads.
 	Netrc string
 	// Cookies apply to the downloads from http:// and https:// URLs.
 	Cookies Cookies
-	// SSH is what the user has set up for ssh.
+	// SSH is the user's ssh setup.
 	SSH SSH
 }
 
 // AttachedURL is the URL of the API for the client of an [Attachment].
 const AttachedURL = "http://localhost"
 
-// Attachment is the way to the node of a data dir, in this process or another.
+// Attachment is a connection to the node of a data dir, which runs in this process or in another.
 type Attachment struct {
 	client *http.Client
 	closed chan struct{}
-	// stop ends the node, or only our interest in it.
+	// stop ends the node or, if another process runs the node, only detaches from it.
 	stop    context.CancelFunc
 	hosting bool
-	// err is why the node in this process ended; set before closed is.
+	// err is why the node in this process ended. It is set before closed is closed.
 	err error
 }
 
-// Attach returns the way to the one node that all processes on a data dir
-// share. The first runs it; the others use it through a socket. When the process
-// that runs it ends, Closed tells, and whoever calls Attach first is next.
+// Attach connects to the single node that all processes on a data dir share. The first process runs
+// the node, and the others use it through a socket. When the process that runs the node ends, the
+// Closed channel is closed, and the next process to call Attach runs the node.
 //
-// It waits, within ctx, for a node that is starting or ending.
+// Attach waits for a node that is starting or stopping, until ctx ends.
 func Attach(ctx context.Context, cfg EmbedConfig) (*Attachment, error) {
 	settings, secrets := cfg.ownSettings()
 	return attachWith(ctx, cfg, settings, secrets)
@@ -136,14 +135,14 @@ func host(ctx context.Context, cfg config.Config, settings callers.Settings, sec
 	if err := clearSpool(n.state.SpoolDir()); err != nil {
 		n.cfg.Logger.WarnContext(ctx, "partly spooled sources are left behind", slog.Any("error", err))
 	}
-	// The node outlives the call, and ends by Close.
+	// The node outlives this call; Close stops it.
 	runCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	a := &Attachment{closed: make(chan struct{}), stop: stop, hosting: true}
 	a.client = &http.Client{Transport: asCaller{&inProcess{Transport: socketTransport(socket), handler: n.server.Handler, ended: a.closed}, id}}
 	go func() {
 		defer close(a.closed)
 		defer detach()
-		// The lock goes last: who gets it finds all records released.
+		// The lock is released last, so that its next holder finds all records released.
 		a.err = errors.Join(n.Run(runCtx), lock.Close())
 	}()
 	select {
@@ -159,7 +158,7 @@ func host(ctx context.Context, cfg config.Config, settings callers.Settings, sec
 	}
 }
 
-// openRecords opens the state store. A node that works for a command notes what has ended.
+// openRecords opens the state store. The node of a command also collects the ended downloads.
 func (n *Node) openRecords() (storage.RecordStore, error) {
 	if n.role.foreground && n.state.Dir != "" {
 		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)
@@ -171,15 +170,15 @@ func (n *Node) openRecords() (storage.RecordStore, error) {
 	return statestore.NewClient(records), nil
 }
 
-// clearSpool removes what a process that was killed had spooled in part. Whoever has
-// the lock is the only one who spools there.
+// clearSpool removes the partial sources that a killed process has left in the spool. Only the
+// holder of the lock spools there.
 func clearSpool(folder string) error {
 	entries, err := os.ReadDir(folder)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, entry := range entries {
-		// Whole sources have names without a dot.
+		// The names of complete sources do not begin with a dot.
 		if strings.HasPrefix(entry.Name(), ".") {
 			err = errors.Join(err, os.Remove(filepath.Join(folder, entry.Name())))
 		}
@@ -209,8 +208,8 @@ func join(ctx context.Context, socket string, settings callers.Settings, secrets
 	return a, nil
 }
 
-// introduce opens the connection that lasts as long as ctx and the node, and sends the settings of
-// this process. The function that it returns serves the connection until it ends.
+// introduce opens a connection that stays open until ctx or the node ends, and sends the settings
+// of this process. The returned function serves the connection until it ends.
 func (a *Attachment) introduce(ctx context.Context, plain transport, settings callers.Settings, secrets callers.Secrets) (func(context.Context), error) {
 	stream, err := a.call(ctx, api.AttachPath, http.Header{"Connection": {"Upgrade"}, "Upgrade": {callers.Protocol}})
 	if err != nil {
@@ -227,7 +226,7 @@ func (a *Attachment) introduce(ctx context.Context, plain transport, settings ca
 	return serve, err
 }
 
-// ready fails unless the node serves.
+// ready returns an error unless the node is serving.
 func (a *Attachment) ready(ctx context.Context) error {
 	body, err := a.call(ctx, "/readyz", http.Header{})
 	if err != nil {
@@ -255,15 +254,16 @@ func (a *Attachment) call(ctx context.Context, path string, header http.Header) 
 // HTTPClient sends requests for [AttachedURL] to the node.
 func (a *Attachment) HTTPClient() *http.Client { return a.client }
 
-// Hosting tells that the node runs in this process: what it does ends with it.
+// Hosting reports whether the node runs in this process, so that the node's work ends with the
+// process.
 func (a *Attachment) Hosting() bool { return a.hosting }
 
-// Closed is closed when the node has ended, in good order or not.
+// Closed returns a channel that is closed when the node has ended, cleanly or not.
 func (a *Attachment) Closed() <-chan struct{} { return a.closed }
 
-// Close ends the node when it runs in this process, halting and recording its
-// transfers; others take over. Otherwise it only lets go. It returns why the
-// node failed, or ctx's error when the node did not end in time.
+// Close stops the node if it runs in this process. The node halts and records its transfers, and
+// other processes take over. Otherwise Close only detaches. It returns the node's error, or ctx's
+// error if the node did not stop in time.
 func (a *Attachment) Close(ctx context.Context) error {
 	a.stop()
 	select {
@@ -278,9 +278,9 @@ func (a *Attachment) Close(ctx context.Context) error {
 // socketConnections is how many idle connections to the node a process keeps.
 const socketConnections = 32
 
-// socketTransport sends requests through a socket, with HTTP/1.1: a server ends its
-// idle connections at once when it stops, whereas HTTP/2 waits a second for
-// streams that might be on their way, which every command would wait for.
+// socketTransport sends requests through a socket. It uses HTTP/1.1, for which a stopping server
+// closes idle connections immediately. With HTTP/2 the server waits a second for streams that might
+// be in flight, which would delay every command.
 func socketTransport(socket string) *http.Transport {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {

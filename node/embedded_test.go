@@ -37,8 +37,8 @@ func attached(a *Attachment) godwitv1connect.TransferServiceClient {
 	return godwitv1connect.NewTransferServiceClient(a.HTTPClient(), AttachedURL)
 }
 
-// goOn attaches to a data dir whose node has ended and has transfer t1 go on, as the
-// command that waits for it does.
+// goOn attaches to a data dir whose node has ended and resumes transfer t1, as a waiting command
+// does.
 func goOn(t *testing.T, dir string) *pb.Transfer {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -51,7 +51,7 @@ func goOn(t *testing.T, dir string) *pb.Transfer {
 	defer func() { _ = stream.Close() }()
 	var last *pb.Transfer
 	for stream.Receive() {
-		// At first it may still be shown as that of the node that has ended.
+		// At first the transfer may still be shown as owned by the node that has ended.
 		if last = stream.Msg().GetTransfer(); last.GetStatus() == pb.Transfer_PAUSED {
 			if _, err := client.ResumeTransfer(ctx, connect.NewRequest(&pb.ResumeTransferRequest{Id: "t1"})); err != nil {
 				t.Fatal(err)
@@ -130,7 +130,7 @@ func TestManyAttachAtOnce(t *testing.T) {
 				return
 			}
 			resp, err := a.HTTPClient().Get(AttachedURL + "/livez")
-			// Whoever served may just have left; then Closed must tell.
+			// The serving process may just have left, in which case Closed must report it.
 			if err != nil {
 				<-a.Closed()
 			} else {
@@ -197,8 +197,7 @@ func TestAttachGivesUpWithItsContext(t *testing.T) {
 	}
 }
 
-// Of a source that was spooled in part, because its process was killed, nothing
-// stays.
+// A source that was only partly spooled, because its process was killed, is removed completely.
 func TestAttachClearsTheSpool(t *testing.T) {
 	dir := t.TempDir()
 	spool := filepath.Join(dir, "state", "spool")

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fileFeatures tries what results in a folder could make use of.
+// fileFeatures probes a folder for the file system features that results can use.
 func fileFeatures(folder string) []feature {
 	nameless := feature{name: "nameless files", detail: "files without a name (O_TMPFILE) work"}
 	fd, err := unix.Open(folder, unix.O_TMPFILE|unix.O_RDWR|unix.O_CLOEXEC, 0o600)

@@ -2,6 +2,5 @@
 
 package node
 
-// fileFeatures has nothing to look for: the stores use no optional features of
-// file systems here.
+// fileFeatures returns nil, because the stores use no optional file system features on this system.
 func fileFeatures(string) []feature { return nil }

@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// logged are the lines of a log that name a transfer. Each must do so in the field
-// "transfer", and in no other.
+// logged returns the lines of a log that name a transfer. Each line must name the transfer in the
+// field "transfer" only.
 func logged(t *testing.T, log, id string) []map[string]any {
 	t.Helper()
 	var out []map[string]any
@@ -39,9 +39,8 @@ func logged(t *testing.T, log, id string) []map[string]any {
 	return out
 }
 
-// TestFindFailedTransfer goes the way of somebody whom an alert has woken: from the code that
-// the metrics count to the line of the log, from there to what the web page shows and to the
-// trace.
+// TestFindFailedTransfer follows the steps of an operator woken by an alert: from the error code in
+// the metrics to the log line, and from there to the web page and the trace.
 func TestFindFailedTransfer(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 1 << 10})
 	gone := webtest.New(t, webtest.Options{Seed: 1, Size: 1, Behavior: webtest.Behavior{Status: 404, StatusTimes: webtest.Always}})

@@ -19,7 +19,7 @@ import (
 	"godwit/node/config"
 )
 
-// flooder is one HTTP/2 connection of somebody who means ill.
+// flooder is one HTTP/2 connection of a malicious client.
 type flooder struct {
 	t *testing.T
 	*http2.Framer
@@ -57,7 +57,7 @@ func newFlooder(t *testing.T, conn net.Conn, path string) *flooder {
 	return f
 }
 
-// open begins a call whose body does not come.
+// open begins a call whose body is never sent.
 func (f *flooder) open(stream int) error {
 	return f.WriteHeaders(http2.HeadersFrameParam{
 		StreamID: uint32(2*stream + 1), BlockFragment: f.request, EndHeaders: true,
@@ -66,19 +66,18 @@ func (f *flooder) open(stream int) error {
 
 const listProcedure = "/godwit.v1.TransferService/ListTransfers"
 
-// TestHTTP2Floods does on one connection, without ever reading, what made other
-// servers fall over. The connection ends where the node would have to remember
-// more and more; whatever it does, goroutines and memory stay within bounds and
-// others are answered.
+// TestHTTP2Floods runs floods that have brought down other servers, each on one connection that
+// never reads. The node must close the connection if its state would grow without bound. In every
+// case goroutines and memory stay bounded, and other clients get responses.
 func TestHTTP2Floods(t *testing.T) {
 	n := startNode(t, config.Config{})
 	for _, flood := range []struct {
 		name  string
 		times int
 		once  func(f *flooder, i int) error
-		// ends: the node must end the connection before all was sent. It need not
-		// where a stream that is refused, or a frame that the next one replaces,
-		// leaves nothing behind.
+		// ends means that the node must close the connection before everything is sent. That is
+		// unnecessary if a refused stream, or a frame that the next frame replaces, leaves no state
+		// behind.
 		ends bool
 	}{
 		{"rapid reset", 100_000, func(f *flooder, i int) error {
@@ -115,12 +114,13 @@ func TestHTTP2Floods(t *testing.T) {
 				t.Error("the node took it all")
 			}
 			get(t, http.DefaultClient, "http://"+n.Addr()+"/livez", http.StatusOK)
-			// Each stream that is let in has a goroutine, and there is a bound to
-			// them (RFC 9113, section 5.1.2).
+			// Each accepted stream has a goroutine, and the number of streams is bounded (RFC 9113,
+			// section 5.1.2).
 			if now := runtime.NumGoroutine(); now > goroutines+300 {
 				t.Errorf("%d goroutines, before %d", now, goroutines)
 			}
-			// What each stream would hold for a request is several times this.
+			// If each stream held memory for a request, the total would be several times this
+			// limit.
 			if now := heapInUse(); now > heap+48<<20 {
 				t.Errorf("%d bytes in use, before %d", now, heap)
 			}
@@ -140,7 +140,7 @@ func heapInUse() uint64 {
 // literal is a header field that is not indexed (RFC 7541, section 6.2.2).
 func literal(i, size int) []byte {
 	var block bytes.Buffer
-	// Memory never fails.
+	// Writing to memory never fails.
 	_ = hpack.NewEncoder(&block).WriteField(hpack.HeaderField{
 		Name: "x", Value: strings.Repeat(string(rune('!'+i%64)), size), Sensitive: true,
 	})
@@ -163,8 +163,7 @@ func TestSlowHeaders(t *testing.T) {
 		"nothing at all": {func(*testing.T, net.Conn) func(int) error {
 			return func(int) error { return nil }
 		}, readHeaderTimeout},
-		// There the header is a frame that does not end, during which a ping
-		// cannot be answered.
+		// In HTTP/2 the header is an unfinished frame, during which a ping cannot be acknowledged.
 		"HTTP/2": {func(t *testing.T, conn net.Conn) func(int) error {
 			f := newFlooder(t, conn, listProcedure)
 			if err := f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: f.request}); err != nil {
@@ -210,7 +209,7 @@ func TestSlowHeaders(t *testing.T) {
 	}
 }
 
-// inBubble is a configuration that opens nothing of the network.
+// inBubble returns a configuration that opens no network sockets.
 func inBubble(t *testing.T) config.Config {
 	cfg, err := config.Config{
 		Name: "n1", DataDir: t.TempDir(), APIAddr: "127.0.0.1:0", RemoteAddr: "127.0.0.1:0", GossipAddr: "127.0.0.1:0", Logger: testLogger(t),
@@ -221,8 +220,8 @@ func inBubble(t *testing.T) config.Config {
 	return cfg
 }
 
-// pipes is a listener whose connections exist in memory only, so that their
-// deadlines run in the time of a bubble.
+// pipes is a listener with in-memory connections, whose deadlines use the virtual time of a
+// synctest bubble.
 type pipes struct {
 	conns chan net.Conn
 	done  chan struct{}

@@ -18,22 +18,22 @@ import (
 	clusterpb "godwit/protos/godwit/cluster/v1"
 )
 
-// Two nodes that take over from each other must read each other's secrets and
-// write to the same folders. A node that starts asks every member whether that
-// is so, and does not run if it is not: it would fail what others had begun.
+// Two nodes that take over from each other must be able to read each other's secrets and must write
+// to the same folders. A starting node checks this with every member, and refuses to run if the
+// check fails, because it would fail the transfers that other nodes had begun.
 
 const (
 	kindHello = "hello"
-	// helloTimeout bounds asking one member.
+	// helloTimeout bounds the request to one member.
 	helloTimeout = 3 * time.Second
-	// helloName binds the sealed text to its purpose, helloText is what is sealed.
+	// helloName binds the sealed text to its purpose. helloText is the text that is sealed.
 	helloName, helloText = "hello", "godwit"
-	// markerPrefix begins the names of files by which a folder is recognized.
+	// markerPrefix is the name prefix of the files by which a folder is recognized.
 	markerPrefix = ".godwit-hello-"
 )
 
-// checkMembers asks every member. Its error says what to change on this node;
-// members that do not answer are passed over.
+// checkMembers sends a hello to every member. Its error describes what to change on this node.
+// Members that do not respond are skipped.
 func (m *member) checkMembers(ctx context.Context) error {
 	n := m.node
 	sealed, err := n.sealer.Seal(helloName, []byte(helloText))
@@ -77,7 +77,7 @@ func (m *member) askMember(ctx context.Context, to actors.Member, body []byte, r
 	return proto.Unmarshal(answer, res)
 }
 
-// createMarkers puts a file into each root, and returns what takes them away.
+// createMarkers puts a file into each root, and returns a function that removes the files.
 func createMarkers(hello *clusterpb.Hello) (remove func(), err error) {
 	var laid []string
 	remove = func() {
@@ -99,7 +99,7 @@ func createMarkers(hello *clusterpb.Hello) (remove func(), err error) {
 	return remove, nil
 }
 
-// compare says in what a member differs that must be the same.
+// compare returns an error if a member differs in a setting that must be the same on all nodes.
 func compare(node string, hello *clusterpb.Hello, res *clusterpb.HelloResult) error {
 	if !res.GetSameKey() {
 		return config.Errorf("secrets-key-file", "node %s has another secrets key: give all nodes the same file", node)
@@ -129,7 +129,7 @@ func cleaned(roots []string) []string {
 	return out
 }
 
-// onHello answers a node that starts.
+// onHello responds to a starting node.
 func (n *Node) onHello(body []byte) ([]byte, error) {
 	var hello clusterpb.Hello
 	if err := proto.Unmarshal(body, &hello); err != nil {

@@ -6,15 +6,15 @@ import (
 	"net/http"
 )
 
-// inProcess calls the API of a node in this process without a socket, which costs most
-// of what a short call does. Streams, and calls to a node that has ended, take the socket.
+// inProcess calls the API of a node in this process directly, because a socket accounts for most of
+// the cost of a short call. Streams, and calls to a node that has ended, use the socket.
 type inProcess struct {
 	*http.Transport
 	handler http.Handler
 	ended   <-chan struct{}
 }
 
-// unary is the content type of calls with one request and one answer.
+// unary is the content type of calls with one request and one response.
 const unary = "application/proto"
 
 // RoundTrip implements [http.RoundTripper].

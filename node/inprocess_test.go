@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestInProcess has short calls answered by the handler itself, and all else through
-// the socket.
+// TestInProcess checks that short calls go directly to the handler, and all other calls through the
+// socket.
 func TestInProcess(t *testing.T) {
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -34,7 +34,7 @@ type team struct {
 	name string
 }
 
-// team returns a team of the node. It creates a namespace unless the name is that of the default one.
+// team returns a team of the node. It creates a namespace unless name is the default namespace.
 func (p *parity) team(name string, networks ...string) team {
 	p.Helper()
 	own := *p
@@ -121,11 +121,11 @@ func scopedMethods() map[string]protoreflect.MethodDescriptor {
 type target int
 
 const (
-	// creates: the step makes a record, or needs none.
+	// creates is a step that creates a record, or needs none.
 	creates target = iota
-	// names: the step names a record, which a namespace without records does not find.
+	// names is a step that names a record, which is not found in a namespace without records.
 	names
-	// lists: the step selects records, of which a namespace without records has none.
+	// lists is a step that selects records, and finds none in a namespace without records.
 	lists
 )
 
@@ -135,7 +135,8 @@ type isolationStep struct {
 	method  string
 	target  target
 	request string
-	// want is a text of the response. A method that only reads is repeated until its response has the text.
+	// want is a text that the response must contain. A read-only method is repeated until its
+	// response has the text.
 	want string
 }
 
@@ -351,7 +352,8 @@ func (m team) wantOwnEvents(events *sync.Map) {
 	}
 }
 
-// wantOwnLists reads all transfers in the ways that have no step: with GET, and with watches without an end.
+// wantOwnLists reads all transfers in the ways that no step covers: with GET, and with endless
+// watches.
 func (m team) wantOwnLists() {
 	m.Helper()
 	for _, path := range []string{"/v1/transfers", "/v1/transfers/t", "/v1/completions"} {

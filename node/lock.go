@@ -10,15 +10,15 @@ import (
 	"godwit/storage/disk"
 )
 
-// errLocked tells that another process holds a lock.
+// errLocked reports that another process holds a lock.
 var errLocked = errors.New("another process holds the lock")
 
-// serveLock is held by the one `serve` that may run on a data dir. It is not the
-// lock of embedded nodes: they may share the state store with a server.
+// serveLock is held by the one `serve` that may run on a data dir. Embedded nodes use a different
+// lock, because they may share the state store with a server.
 const serveLock = "serve.lock"
 
-// lockDataDir makes the data dir and takes it for this process. Where there are
-// no locks the lease of the node's name has to do.
+// lockDataDir creates the data dir and locks it for this process. On systems without locks, the
+// lease on the node's name is the only protection.
 func lockDataDir(dir string) (io.Closer, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, &config.Error{Key: "data-dir", Message: "cannot be created; choose another folder with --data-dir", Err: err}
@@ -35,8 +35,8 @@ func lockDataDir(dir string) (io.Closer, error) {
 	return lock, nil
 }
 
-// tryLock takes the lock that a file stands for, or fails with errLocked. The
-// lock ends with Close or with the process, however that ends.
+// tryLock locks a lock file, or fails with errLocked. The lock is released by Close, or when the
+// process ends for any reason.
 func tryLock(path string) (io.Closer, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	code := m.Run()
-	// Of each actor system, a timer's goroutine lives on for a moment.
+	// Each actor system leaves a timer goroutine that briefly outlives it.
 	throttle := goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/actor.NewDeadLetter.NewThrottle.func4.1")
 	err := goleak.Find(throttle)
 	for range 5 { // a last question of the gossip library takes its time to end

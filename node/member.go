@@ -23,20 +23,19 @@ import (
 )
 
 const (
-	// holdTime is how long a node that comes back after a crash is given
-	// nothing: one that goes up and down must not move its shards each time.
+	// holdTime is how long a node that returns after a crash is given no work, so that a flapping
+	// node does not move its shards each time.
 	holdTime = 5 * time.Second
-	// established is how much older than us a member must be for the cluster to
-	// have gone on without us.
+	// established is how much older than this node a member must be to show that the cluster kept
+	// running without this node.
 	established = 10 * time.Second
-	// wireVersion tells versions apart that cannot work together. It rises with the
-	// format of records, and by one for requests that the version before cannot
-	// answer.
+	// wireVersion distinguishes incompatible versions. It rises with the record format, and by one
+	// for requests that the previous version cannot serve.
 	wireVersion = record.Format + 1
 )
 
-// member is a node's place in its cluster: it tells gossip and messages who the
-// node is, and the actors who is there.
+// member is a node's membership in its cluster. It gives the node's identity to gossip and to
+// messages, and reports the other members to the actors.
 type member struct {
 	node   *Node
 	server *peers.Server
@@ -48,13 +47,13 @@ type member struct {
 
 	mu   sync.Mutex
 	self actors.Self
-	// admitted: the node holds its lease and can be given work. held: it has come
-	// back and is given nothing yet; leaving: it is about to end.
+	// admitted means that the node holds its lease and can be given work. held means that the node
+	// has returned and is given no work yet. leaving means that the node is about to stop.
 	admitted, held, leaving bool
 	// holding is the incarnation whose hold has begun.
 	holding string
 
-	// topology is the latest, for a system that starts after it came.
+	// topology is the latest topology, kept for a system that starts later.
 	topology *actors.Topology
 
 	clusterID string
@@ -66,9 +65,8 @@ type member struct {
 
 var _ actors.Peers = (*member)(nil)
 
-// openMember begins to listen for other nodes. It returns nil for a node that
-// has none: that of a person at a terminal, and one that was told nothing of a
-// cluster while others have the usual ports.
+// openMember starts listening for other nodes. It returns nil for a node without peers: the node of
+// a command, or a node without cluster settings whose default ports are in use.
 func (n *Node) openMember(incarnation string) (*member, error) {
 	if n.role.foreground {
 		return nil, nil
@@ -94,7 +92,8 @@ func (n *Node) openMember(incarnation string) (*member, error) {
 	return m, nil
 }
 
-// withPort is a configured address with the port that a listener has: 0 chose one.
+// withPort returns a configured address with the listener's actual port, because port 0 lets the
+// system choose.
 func withPort(configured string, listener net.Listener) string {
 	host, _, err := net.SplitHostPort(configured)
 	if err != nil {
@@ -103,7 +102,7 @@ func withPort(configured string, listener net.Listener) string {
 	return net.JoinHostPort(host, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
 }
 
-// handle answers other nodes.
+// handle responds to requests of other nodes.
 func (m *member) handle(ctx context.Context, from, kind string, body []byte) ([]byte, error) {
 	if kind == kindHello {
 		return m.node.onHello(body)
@@ -142,7 +141,7 @@ func (m *member) Loads() map[string]placement.Load {
 	return m.gossip.Loads()
 }
 
-// became takes in who the node is now. It does not wait.
+// became records the node's new identity. It does not block.
 func (m *member) became(self actors.Self) {
 	m.mu.Lock()
 	m.self = self
@@ -153,7 +152,7 @@ func (m *member) became(self actors.Self) {
 	m.tell()
 }
 
-// tell has others told, soon.
+// tell schedules an announcement to the other nodes.
 func (m *member) tell() {
 	select {
 	case m.announce <- struct{}{}:
@@ -161,7 +160,7 @@ func (m *member) tell() {
 	}
 }
 
-// meta is what the node says of itself.
+// meta returns the metadata that the node announces.
 func (m *member) meta() cluster.Meta {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -174,8 +173,8 @@ func (m *member) meta() cluster.Meta {
 	}
 }
 
-// join joins the cluster and makes sure that the node belongs to it. It has no
-// lease yet: what is refused here has disturbed nobody.
+// join joins the cluster and verifies that the node belongs to it. The node has no lease yet, so a
+// refusal here disturbs no other node.
 func (m *member) join(ctx context.Context, clusterID string, self actors.Self) error {
 	m.clusterID, m.self = clusterID, self
 	cfg := &m.node.cfg
@@ -197,12 +196,12 @@ func (m *member) join(ctx context.Context, clusterID string, self actors.Self) e
 	return joinError(err)
 }
 
-// listenError is why an address cannot be listened on.
+// listenError returns the error for an address on which the node cannot listen.
 func listenError(key string, err error) *config.Error {
 	return &config.Error{Key: key, Message: "cannot be listened on; if another process uses the address, stop it or choose another --" + key, Err: err}
 }
 
-// joinError names the setting with which a node does not fit into its cluster.
+// joinError names the setting in which a node conflicts with its cluster.
 func joinError(err error) error {
 	var taken *cluster.NameTakenError
 	var foreign *cluster.ForeignError
@@ -240,7 +239,7 @@ func (m *member) admit(system *actors.System) {
 	m.tell()
 }
 
-// keepAnnouncing tells others whenever the node is somebody else.
+// keepAnnouncing sends the node's metadata to the other nodes whenever it changes.
 func (m *member) keepAnnouncing() {
 	for {
 		select {
@@ -255,8 +254,8 @@ func (m *member) keepAnnouncing() {
 	}
 }
 
-// hold ends the hold of this incarnation after a while, or at once where nobody
-// has done the node's work meanwhile.
+// hold ends the hold of this incarnation after a delay, or immediately if no other node has done
+// this node's work in the meantime.
 func (m *member) hold() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -272,7 +271,7 @@ func (m *member) hold() {
 	}
 }
 
-// release ends the hold of an incarnation, if the node still is that one.
+// release ends the hold of an incarnation, if that is still the node's incarnation.
 func (m *member) release(incarnation string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -282,7 +281,7 @@ func (m *member) release(incarnation string) {
 	}
 }
 
-// missed tells whether the cluster has gone on without this node.
+// missed reports whether the cluster kept running without this node.
 func (m *member) missed() bool {
 	ours, err := ulid.Parse(m.self.Incarnation)
 	if err != nil {
@@ -298,7 +297,7 @@ func (m *member) missed() bool {
 	return false
 }
 
-// onTopology hands a topology on.
+// onTopology passes a new topology on.
 func (m *member) onTopology(t cluster.Topology) {
 	counts := map[cluster.State]int{cluster.StateAlive: 0, cluster.StateDraining: 0, cluster.StateSuspect: 0, cluster.StateDead: 0}
 	for _, one := range t.Members {
@@ -315,7 +314,7 @@ func (m *member) onTopology(t cluster.Topology) {
 	}
 }
 
-// leave tells the others that the node gives away what it has.
+// leave announces to the other nodes that this node is handing over its work.
 func (m *member) leave() {
 	m.mu.Lock()
 	m.leaving = true
@@ -338,7 +337,7 @@ func (m *member) close(ctx context.Context) error {
 	return err
 }
 
-// failed delivers why the node must end, if gossip knows.
+// failed delivers any error from gossip that forces the node to stop.
 func (m *member) failed() <-chan error {
 	if m == nil || m.gossip == nil {
 		return nil
@@ -346,7 +345,7 @@ func (m *member) failed() <-chan error {
 	return m.gossip.Failed()
 }
 
-// apiURL is where others find the API.
+// apiURL returns the URL at which others reach the API.
 func (n *Node) apiURL() string {
 	scheme := "http://"
 	if n.cfg.TLSCert != "" {
@@ -355,7 +354,7 @@ func (n *Node) apiURL() string {
 	return scheme + n.cfg.AdvertisedAddr(n.Addr())
 }
 
-// stopSystem gives away what the node has, and leaves.
+// stopSystem hands over the node's work, and leaves the cluster.
 func (n *Node) stopSystem(ctx context.Context, system *actors.System) error {
 	if n.member == nil {
 		return system.Stop(ctx)

@@ -21,7 +21,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// pair is what nodes of one cluster have in common.
+// pair holds the settings that the nodes of one cluster share.
 type pair struct {
 	state, key, root string
 }
@@ -41,7 +41,7 @@ func (p pair) config(name string, join ...string) config.Config {
 	return config.Config{Name: name, StateStore: p.state, SecretsKeyFile: p.key, FileRoots: []string{p.root}, Join: join}
 }
 
-// gossipAddr is where others find a node that runs.
+// gossipAddr returns the gossip address of a running node.
 func gossipAddr(t *testing.T, n *Node) string {
 	t.Helper()
 	nodes, err := n.engine.Nodes(t.Context())
@@ -57,7 +57,7 @@ func gossipAddr(t *testing.T, n *Node) string {
 	return ""
 }
 
-// untilNodes looks at the cluster through a node until it is as it should be.
+// untilNodes polls the cluster through a node until fine accepts the result.
 func untilNodes(t *testing.T, n *Node, fine func([]actors.NodeStatus) bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -112,8 +112,8 @@ func TestNodesFormACluster(t *testing.T) {
 	}
 }
 
-// TestNodesSpeakInSecret forms a cluster with certificates and a gossip key; a
-// node without certificate sees the others and cannot ask them.
+// TestNodesSpeakInSecret forms a cluster with certificates and a gossip key. A node without a
+// certificate sees the other nodes but cannot call them.
 func TestNodesSpeakInSecret(t *testing.T) {
 	p := newPair(t)
 	cert, key := writeCertificate(t, t.TempDir())
@@ -139,8 +139,8 @@ func TestNodesSpeakInSecret(t *testing.T) {
 	}
 }
 
-// TestForeignersAreRefused starts nodes that do not belong to a cluster: each
-// ends with an error that says what to change, and the cluster goes on.
+// TestForeignersAreRefused starts nodes that do not belong to a cluster. Each node exits with an
+// error that describes what to change, and the cluster keeps running.
 func TestForeignersAreRefused(t *testing.T) {
 	p := newPair(t)
 	first := startNode(t, p.config("n1"))
@@ -197,7 +197,7 @@ func TestCompareNodes(t *testing.T) {
 	}
 }
 
-// TestMarkersAreTakenAway leaves nothing in a root, and reads nothing else.
+// TestMarkersAreTakenAway checks that no marker remains in a root, and that no other file is read.
 func TestMarkersAreTakenAway(t *testing.T) {
 	p := newPair(t)
 	n := startNode(t, p.config("n1"))

@@ -4,5 +4,5 @@ package node
 
 import "time"
 
-// monotonic is the wall clock, in nanoseconds, where processes share no other.
+// monotonic returns the wall clock in nanoseconds, on systems where processes share no other clock.
 func monotonic() int64 { return time.Now().UnixNano() }

@@ -49,18 +49,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// Stopping takes at most the sum of these.
+// Stopping takes at most the sum of these timeouts.
 const (
-	// haltTimeout is for parts in flight to finish or be dropped and for
-	// records to be written and released.
+	// haltTimeout bounds the time to finish or drop parts in flight, and to write and release
+	// records.
 	haltTimeout = 20 * time.Second
-	// handoverGrace is for parts in flight of one transfer to finish.
+	// handoverGrace is how long the parts in flight of one transfer may take to finish.
 	handoverGrace = 1500 * time.Millisecond
-	// closeTimeout is for API calls and streams to end.
+	// closeTimeout is how long API calls and streams may take to end.
 	closeTimeout = 5 * time.Second
 )
 
-// Node is one process's share of godwit. New opens everything, Run serves.
+// Node is the part of godwit that runs in one process. New opens everything, and Run serves.
 type Node struct {
 	cfg       config.Config
 	role      role
@@ -76,7 +76,7 @@ type Node struct {
 	buffers   *storage.BufferPool
 	routes    *network.Routes
 	backends  *backend.Resolver
-	// namespaces has the settings of namespaces, and scopes what their work may use.
+	// namespaces has the settings of namespaces. scopes has the resources that their work may use.
 	namespaces  namespace.Directory
 	scopes      *scopes
 	taskActions taskActions
@@ -85,14 +85,14 @@ type Node struct {
 	callers   *callers.Registry
 	remotes   *remotes.Registry
 	shortages *shortage.Watcher
-	// teams is nil for the node of a command, audit for a node without an audit log.
+	// teams is nil for the node of a command. audit is nil for a node without an audit log.
 	teams   *teams.Registry
 	issuers issuers.Set
 	audit   *audit.Log
 	// traces is nil when none are exported.
 	traces    *otlp.Provider
 	gossipKey []byte
-	// member is the place in a cluster; nil for a node that has none.
+	// member is the node's membership in a cluster, or nil.
 	member *member
 	// records is opened with the actors system; nil until then.
 	records storage.RecordStore
@@ -105,13 +105,14 @@ type Node struct {
 	ended actors.Ended
 }
 
-// role is how a node is reached and for whom it works.
+// role describes how a node is reached and for whom it works.
 type role struct {
 	listener net.Listener
-	// foreground is the node of a person at a terminal, who may reach with it
-	// what that person may reach anyway.
+	// foreground marks the node of a user at a terminal. Such a node may reach anything that the
+	// user can reach anyway.
 	foreground bool
-	// lock is released when everything else has ended; nil if it is not ours.
+	// lock is released after everything else has ended. It is nil if the node does not own the
+	// lock.
 	lock io.Closer
 }
 
@@ -137,7 +138,7 @@ func New(cfg config.Config) (*Node, error) {
 	return n, nil
 }
 
-// newNode takes a validated configuration.
+// newNode creates a node from a validated configuration.
 func newNode(cfg config.Config, r role) (*Node, error) {
 	n := &Node{
 		cfg: cfg, role: r, readiness: newReadiness(), closing: make(chan struct{}),
@@ -167,7 +168,8 @@ func (n *Node) openSecrets() (err error) {
 	return n.openCredentials()
 }
 
-// openCredentials reads what the node shows to others and wants of them.
+// openCredentials reads the credentials that the node presents and the credentials that it requires
+// of others.
 func (n *Node) openCredentials() (err error) {
 	if n.cert, err = tlsconfig.Load(n.cfg); err != nil {
 		return err
@@ -257,13 +259,11 @@ func (n *Node) self() []netip.AddrPort {
 	return nil
 }
 
-// Addr is the address of the API, with the port that was chosen where 0 was
-// configured.
+// Addr returns the address of the API, with the actual port if port 0 was configured.
 func (n *Node) Addr() string { return n.role.listener.Addr().String() }
 
-// Run serves until ctx ends or the node cannot go on, and then stops in good
-// order: not ready any more, transfers halted, records released, API closed.
-// It may be called once.
+// Run serves until ctx ends or the node cannot continue, and then shuts down cleanly: it stops
+// being ready, halts transfers, releases records and closes the API. Run may be called only once.
 func (n *Node) Run(ctx context.Context) error {
 	aux, cancelAux := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancelAux()
@@ -303,13 +303,13 @@ func (n *Node) Run(ctx context.Context) error {
 	return err
 }
 
-// runSystem is the life of the actors system.
+// runSystem runs the actors system from start to stop.
 func (n *Node) runSystem(ctx context.Context) error {
 	began := time.Now()
 	system, err := n.startSystem(ctx)
 	switch {
 	case ctx.Err() != nil && err != nil:
-		// Asked to stop while it was starting.
+		// The node was asked to stop while it was starting.
 		return nil
 	case err != nil:
 		return err

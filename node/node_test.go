@@ -71,7 +71,7 @@ func startNode(t *testing.T, cfg config.Config) *Node {
 	return n
 }
 
-// testLogger logs to t and fails it at an error, which is a bug of ours.
+// testLogger logs to t. A logged error fails the test, because it indicates a bug in godwit.
 func testLogger(t *testing.T) *slog.Logger {
 	t.Helper()
 	return slog.New(slog.NewTextHandler(logWriter{t}, nil))
@@ -86,7 +86,8 @@ func (w logWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// rpc asks for no compression: it would take most of the time of tests that read results.
+// rpc returns a client without compression, which would take most of the time of tests that read
+// results.
 func rpc(n *Node) godwitv1connect.TransferServiceClient {
 	return godwitv1connect.NewTransferServiceClient(http.DefaultClient, "http://"+n.Addr(), connect.WithAcceptCompression("gzip", nil, nil))
 }
@@ -261,8 +262,8 @@ func TestNodeNeedsASafeStart(t *testing.T) {
 	wantConfigError(t, err, "api-token-file")
 }
 
-// raw sends bytes and returns the first line of the answer and whether the
-// node then closed the connection.
+// raw sends bytes, and returns the first line of the response and whether the node then closed the
+// connection.
 func raw(t *testing.T, n *Node, request string) (string, bool) {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Addr())
@@ -315,8 +316,8 @@ func TestHTTP2WithoutTLS(t *testing.T) {
 	}
 }
 
-// writeCertificate makes a certificate for 127.0.0.1, signed by itself, that
-// also serves as client certificate and authority.
+// writeCertificate creates a self-signed certificate for 127.0.0.1 that also serves as client
+// certificate and CA.
 func writeCertificate(t *testing.T, dir string) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

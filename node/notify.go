@@ -7,13 +7,12 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// notify tells the service manager; where there is none it does nothing, and
-// an error is of no use to anybody.
+// notify sends a state to the service manager, if there is one. Errors are ignored, because no
+// caller could act on them.
 func notify(state string) { _, _ = daemon.SdNotify(false, state) }
 
-// watchdog tells the service manager twice in its interval that the actors
-// answer, until ctx ends. When they do not, it stays silent and the manager
-// restarts the process.
+// watchdog notifies the service manager twice per watchdog interval that the actors respond, until
+// ctx ends. If the actors do not respond, it sends nothing and the manager restarts the process.
 func (n *Node) watchdog(ctx context.Context) error {
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil || interval <= 0 {
@@ -34,8 +33,8 @@ func (n *Node) watchdog(ctx context.Context) error {
 	}
 }
 
-// alive tells whether the actors answer within the timeout. A node that still
-// loads its transfers, or that stops, is alive.
+// alive reports whether the actors respond within the timeout. A node that is still loading its
+// transfers, or is stopping, counts as alive.
 func (n *Node) alive(ctx context.Context, timeout time.Duration) bool {
 	if n.readiness.check() != nil {
 		return true

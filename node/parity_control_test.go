@@ -69,7 +69,7 @@ func parityPause(t *testing.T) {
 	tap.open()
 	must(p.c.Resume(p.ctx, "t"))(p)
 	got := p.completed("t", o)
-	// What the origin sent last may not have arrived before the pause.
+	// The origin's last bytes may not have arrived before the pause.
 	var from int64
 	r := o.Requests()[1].Header.Get("Range")
 	if _, err := fmt.Sscanf(r, "bytes=%d-", &from); err != nil || from < 4*parityPart || from > 300<<10 || got.GetProgress().GetRestarts() > 0 {
@@ -178,7 +178,8 @@ func parityOtherSource(t *testing.T) {
 	}
 }
 
-// The one created last overtakes because its priority was raised later still.
+// The transfer that was created last overtakes the others, because its priority was raised
+// afterwards.
 func parityPriority(t *testing.T) {
 	o := newOrigin(t)
 	tap := turnOn(o, "/first", 300<<10)
@@ -238,7 +239,8 @@ func parityPurge(t *testing.T) {
 		}
 		return ids
 	}
-	// Lists follow a moment after the end, but show at once what a command has done.
+	// Lists show the end of a transfer after a short delay, but show the effect of a command
+	// immediately.
 	p.eventually("it is listed as one that was not acknowledged", func() bool { return slices.Equal(unseen(), []string{"t"}) })
 	if got := must(p.c.Acknowledge(p.ctx, "t"))(p); got.GetAcknowledgeTime() == nil || len(unseen()) > 0 {
 		t.Errorf("acknowledged: %v", got)

@@ -15,22 +15,22 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// farSide takes uploads, and says so. It reads every request to its end.
+// farSide accepts and acknowledges uploads. It reads every request to its end.
 type farSide struct {
 	*httptest.Server
 	mu   sync.Mutex
 	sent []sentRequest
-	// answers are given in place of the usual answer, by path; n is which request
-	// to this path it is, from 1 on.
+	// answers replace the usual response, by path. n is the number of the request to that path,
+	// starting at 1.
 	answers map[string]func(n int, w http.ResponseWriter)
-	// Requests to paths that begin with "/held" are read, told to arrived, and
-	// answered when open is called.
+	// Requests to paths that begin with "/held" are read and reported on arrived, and get their
+	// response when open is called.
 	arrived chan string
 	opened  chan struct{}
 	open    func()
 }
 
-// sentRequest is a request as it came.
+// sentRequest is a request as it was received.
 type sentRequest struct {
 	method, path, query string
 	header              http.Header
@@ -83,14 +83,14 @@ func (f *farSide) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "kept\n")
 }
 
-// requests are those that came whole, in order.
+// requests returns the completely received requests, in order.
 func (f *farSide) requests() []sentRequest {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append([]sentRequest(nil), f.sent...)
 }
 
-// paths are those of the requests that came whole.
+// paths returns the paths of the completely received requests.
 func (f *farSide) paths() (paths []string) {
 	for _, r := range f.requests() {
 		paths = append(paths, r.path)
@@ -98,7 +98,7 @@ func (f *farSide) paths() (paths []string) {
 	return paths
 }
 
-// holds waits until a request was read that is not answered yet.
+// holds waits until a request has been read but has no response yet.
 func (p *parity) holds(f *farSide) {
 	p.Helper()
 	select {
@@ -108,12 +108,12 @@ func (p *parity) holds(f *farSide) {
 	}
 }
 
-// contentOf is what an upload of an id sends, in bytes 300 KiB and a few.
+// contentOf returns the content of the upload with an id, which is slightly more than 300 KiB.
 func contentOf(id string) []byte {
 	return bytes.Repeat([]byte(id+" is sent. "), 300<<10/(len(id)+10)+1)
 }
 
-// upload is one of a file that has the content of its id.
+// upload returns an upload of a file that has the content for id.
 func (p *parity) upload(id, url string) *pb.Transfer {
 	p.Helper()
 	if err := os.WriteFile(p.file(id+".src"), contentOf(id), 0o600); err != nil {
@@ -133,7 +133,7 @@ func (p *parity) post(id, url, key string) *pb.Transfer {
 	return spec
 }
 
-// read is what is read of a transfer: of an upload, the answer.
+// read returns the content of a transfer, which for an upload is the response.
 func (p *parity) read(id string) string {
 	p.Helper()
 	body := p.c.Read(p.ctx, id, 0)
@@ -141,8 +141,8 @@ func (p *parity) read(id string) string {
 	return string(must(io.ReadAll(body))(p))
 }
 
-// tusServer speaks as much of tus 1.0.0 as one upload at a time needs. It forgets
-// the first upload when the second piece of it comes, which it holds until then.
+// tusServer implements enough of tus 1.0.0 for one upload at a time. It holds the second PATCH
+// request until forget fires, and then forgets the first upload.
 type tusServer struct {
 	*httptest.Server
 	mu      sync.Mutex

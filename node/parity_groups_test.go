@@ -20,8 +20,8 @@ var parityGroups = []parityLine{
 	{"a transfer goes to other sets later", parityRegroup},
 }
 
-// queue makes a serialized group "q" of so many members t0, t1, …, the first of
-// which is held by the tap.
+// queue creates a serialized group "q" with the given number of members t0, t1, …. The tap holds
+// the first member.
 func (p *parity) queue(o *webtest.Origin, members int) (*tap, []string) {
 	p.Helper()
 	tap := turnOn(o, "/t0", 300<<10)
@@ -38,7 +38,7 @@ func (p *parity) queue(o *webtest.Origin, members int) (*tap, []string) {
 	return tap, ids
 }
 
-// asked are the paths that an origin was asked for, without repetitions in a row.
+// asked returns the paths that were requested from an origin, without consecutive duplicates.
 func asked(o *webtest.Origin) (paths []string) {
 	for _, r := range o.Requests() {
 		paths = append(paths, r.Path)
@@ -46,7 +46,7 @@ func asked(o *webtest.Origin) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// running wants nobody of the group but one to run.
+// running checks that want is the only running member of the group.
 func (p *parity) running(ids []string, want string) {
 	p.Helper()
 	p.status(want, pb.Transfer_RUNNING)
@@ -94,7 +94,7 @@ func parityGroupLife(t *testing.T) {
 	}
 }
 
-// A quota that is spent is an error with a code, and nothing is lost by it.
+// An exhausted quota gives an error with a code, and nothing is lost.
 func parityGroupQuota(t *testing.T) {
 	p := newParity(t)
 	const most, together = 1000, 20 // one after the other would be waiting, mostly

@@ -35,8 +35,7 @@ var parityObservation = []parityLine{
 	{"listing by label and by group", parityLabels},
 }
 
-// Content of unknown length from a server without ranges begins again at each
-// connection.
+// Content of unknown length from a server without ranges restarts with each connection.
 func parityProgress(t *testing.T) {
 	o := newOrigin(t, func(b *webtest.Behavior) {
 		b.Ranges, b.Length, b.StallAt, b.StallTimes = webtest.RangesOff, webtest.LengthNone, 8*parityPart, 1
@@ -155,7 +154,7 @@ func parityRead(t *testing.T) {
 	}
 }
 
-// expired is an origin whose path "/expired" answers 403.
+// expired returns an origin that responds to the path "/expired" with 403.
 func expired(t *testing.T) *webtest.Origin {
 	o := newOrigin(t)
 	o.Handle("/expired", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
@@ -211,7 +210,7 @@ func parityResolver(t *testing.T) {
 	spec.RecoverableStatuses = []int32{403}
 	spec.Resolver = &pb.Webhook{Url: resolver.URL, Secret: paritySecret}
 	p.create(spec)
-	// Nobody asks the node anything until the file is there.
+	// The node gets no request until the file exists.
 	p.eventually("published", func() bool { return slices.Contains(p.results(), "t") })
 	p.completed("t", o)
 	asked := resolver.calls()
@@ -243,8 +242,8 @@ func parityAttention(t *testing.T) {
 	}
 }
 
-// records are the digests of all records but those that say which nodes there
-// are, which change by themselves.
+// records returns the digests of all records except the records about nodes, which change on their
+// own.
 func (p *parity) records() map[string]string {
 	p.Helper()
 	out := map[string]string{}
@@ -307,8 +306,7 @@ func parityListing(t *testing.T) {
 	}
 }
 
-// Libraries of one program do not see each other's transfers if each asks for
-// its own label.
+// Libraries in one program do not see each other's transfers if each filters by its own label.
 func parityLabels(t *testing.T) {
 	o := newOrigin(t)
 	p := newParity(t)

@@ -73,8 +73,8 @@ func parityChanged(t *testing.T) {
 	}
 }
 
-// One retry is enough for an origin that breaks off twice and gives something
-// in between, and not for one that gives nothing twice.
+// One retry is enough for an origin that aborts twice but sends data in between. It is not enough
+// for an origin that sends nothing twice.
 func parityRetries(t *testing.T) {
 	o := newOrigin(t)
 	var broken, refusals atomic.Int64

@@ -52,7 +52,7 @@ func (p *parity) enable(id string) *pb.CompletionGroup {
 	return must(p.c.EnableCompletionGroup(p.ctx, id))(p)
 }
 
-// done polls until a set has ended and wants it to be done.
+// done polls until a set has ended, and checks that it is done.
 func (p *parity) done(id string) *pb.CompletionGroup {
 	p.Helper()
 	g := must(p.c.WaitCompletionGroup(p.ctx, id, nil))(p)
@@ -226,8 +226,8 @@ func parityPayload(t *testing.T) {
 	}
 }
 
-// A program that dies between creating a set and enabling it finds the set when
-// it comes back, as the node does when it comes back.
+// If a program dies between creating a set and enabling it, the set is still there after the
+// program restarts, and also after the node restarts.
 func parityFound(t *testing.T) {
 	o, h := newOrigin(t), newHook(t, accept)
 	tap := turnOn(o, "/held", 300<<10)
@@ -340,8 +340,7 @@ func channel(t *testing.T, h *hook) func(*config.Config) {
 	}
 }
 
-// told are the texts of all notifications, each of which has the tag "nightly"
-// and a time at which it expires.
+// told returns the texts of all notifications. Each must have the tag "nightly" and an expiry time.
 func told(t *testing.T, h *hook) (texts []string) {
 	t.Helper()
 	for _, c := range h.calls() {

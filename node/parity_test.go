@@ -46,17 +46,17 @@ func TestParity(t *testing.T) {
 	}
 }
 
-// parity is a node with its folders and a client, for one line.
+// parity is a node with its folders and a client, for one parityLine.
 type parity struct {
 	*testing.T
 	// root is where results go, state is the state store.
 	root, state string
 	cfg         config.Config
-	// ctx ends a line that waits for what does not come.
+	// ctx ends a test that would otherwise wait forever.
 	ctx  context.Context
 	node *Node
 	c    *client.Client
-	// stop ends the node in good order; begin starts another one of its name.
+	// stop shuts the node down cleanly. begin starts a new node with the same name.
 	stop func()
 }
 
@@ -70,7 +70,7 @@ func newParity(t *testing.T, change ...func(*config.Config)) *parity {
 	return newParityAlone(t, change...)
 }
 
-// newParityAlone is for lines that change the environment.
+// newParityAlone is for tests that change the environment.
 func newParityAlone(t *testing.T, change ...func(*config.Config)) *parity {
 	t.Helper()
 	data := t.TempDir()
@@ -116,7 +116,7 @@ func (p *parity) begin() {
 		p.Fatalf("the node did not start: %v", err)
 	}
 	p.node = n
-	// With short pauses, which are those between two looks at a set too.
+	// Use short backoffs, which are also the intervals at which a set is polled.
 	cfg := client.Config{Servers: []string{n.Addr()}, MinBackoff: 10 * time.Millisecond, MaxBackoff: 20 * time.Millisecond}
 	if p.c, err = client.New(cfg); err != nil {
 		p.Fatal(err)
@@ -133,7 +133,7 @@ func (p *parity) spec(id, url string) *pb.Transfer {
 	}
 }
 
-// create starts a transfer, add leaves it idle.
+// create creates and starts a transfer, whereas add leaves it idle.
 func (p *parity) create(t *pb.Transfer) *pb.Transfer {
 	p.Helper()
 	return must(p.c.Create(p.ctx, t, true))(p)
@@ -145,7 +145,7 @@ func (p *parity) add(t *pb.Transfer) *pb.Transfer {
 }
 func (p *parity) get(id string) *pb.Transfer { p.Helper(); return must(p.c.Get(p.ctx, id))(p) }
 
-// must returns what a call returned, unless that failed.
+// must returns the value of a call, and fails the test if the call failed.
 func must[T any](value T, err error) func(*parity) T {
 	return func(p *parity) T {
 		p.Helper()
@@ -156,7 +156,7 @@ func must[T any](value T, err error) func(*parity) T {
 	}
 }
 
-// refused wants a call to have failed with a code.
+// refused checks that a call has failed with a code.
 func (p *parity) refused(err error, code string) {
 	p.Helper()
 	if client.CodeOf(err) != code {
@@ -164,7 +164,7 @@ func (p *parity) refused(err error, code string) {
 	}
 }
 
-// until watches a transfer until it is as wanted.
+// until watches a transfer until it satisfies a condition.
 func (p *parity) until(id, what string, is func(*pb.Transfer) bool) *pb.Transfer {
 	p.Helper()
 	var last *pb.Transfer
@@ -185,7 +185,7 @@ func (p *parity) status(id string, want pb.Transfer_Status) *pb.Transfer {
 	return p.until(id, want.String(), func(t *pb.Transfer) bool { return t.GetStatus() == want })
 }
 
-// stored waits until so many bytes of a transfer are durable.
+// stored waits until the given number of bytes of a transfer are durable.
 func (p *parity) stored(id string, bytes int64) *pb.Transfer {
 	p.Helper()
 	return p.until(id, fmt.Sprint(bytes, " bytes long"), func(t *pb.Transfer) bool { return t.GetProgress().GetBytesDone() >= bytes })
@@ -199,7 +199,7 @@ func (p *parity) completed(id string, o *webtest.Origin) *pb.Transfer {
 	return t
 }
 
-// eventually polls for what no watch tells.
+// eventually polls for a condition that no watch reports.
 func (p *parity) eventually(what string, is func() bool) {
 	p.Helper()
 	ticker := time.NewTicker(5 * time.Millisecond)
@@ -223,7 +223,7 @@ func (p *parity) results() []string {
 	return names
 }
 
-// json calls the API as a program does that has no client of ours.
+// json calls the API as a program without the godwit client does.
 func (p *parity) json(method string, request any) map[string]any {
 	p.Helper()
 	body := must(json.Marshal(request))(p)

@@ -27,7 +27,7 @@ var parityTransfers = []parityLine{
 	{"id stays over a restart of the node", parityID},
 }
 
-// newOrigin has a megabyte and 17 bytes.
+// newOrigin returns an origin with a megabyte and 17 bytes of content.
 func newOrigin(t *testing.T, change ...func(*webtest.Behavior)) *webtest.Origin {
 	t.Helper()
 	opts := webtest.Options{Seed: 7, Size: 1<<20 + 17}
@@ -56,7 +56,7 @@ func parityDestinations(t *testing.T) {
 	}
 }
 
-// A form that the server wants before it gives the content, and wants again.
+// The request body that the server needs is sent again with a retry.
 func parityInlineBody(t *testing.T) {
 	o := newOrigin(t, func(b *webtest.Behavior) { b.Status, b.StatusTimes = http.StatusServiceUnavailable, 1 })
 	p := newParity(t)

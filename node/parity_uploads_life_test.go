@@ -15,8 +15,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// killed creates the upload "t1" in another process, kills that while the far
-// side holds the whole request, and lets this process go on with it.
+// killed creates the upload "t1" in another process, kills that process while the server holds the
+// whole request, and resumes the upload in this process.
 func killed(t *testing.T, f *farSide, upload *pb.Upload) *pb.Transfer {
 	t.Helper()
 	t.Parallel()
@@ -204,7 +204,8 @@ func parityUploadRedirect(t *testing.T) {
 	}
 }
 
-// The server forgets what it had: what is done falls, what was sent does not.
+// The server forgets the received data, so the count of bytes done falls but the count of bytes
+// sent does not.
 func parityUploadProgress(t *testing.T) {
 	s := newTusServer(t)
 	p := newParity(t)

@@ -300,7 +300,7 @@ func parityUploadListing(t *testing.T) {
 	}
 }
 
-// checkUploaded wants the last whole request to have had the content of an id.
+// checkUploaded checks that the last complete request had the content for id.
 func checkUploaded(t *testing.T, f *farSide, id string) {
 	t.Helper()
 	r := f.requests()

@@ -17,18 +17,18 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// tap is a file of an origin that stops flowing at an offset, in bytes, until it
-// is opened: a transfer of it is under way for as long as a test needs it.
+// tap is a file of an origin that stalls at a byte offset until the tap is opened. Its transfer
+// therefore stays in progress for as long as a test needs.
 type tap struct {
 	origin *webtest.Origin
 	at     int64
 	opened chan struct{}
 	open   func()
-	// left gets the offsets of answers that a client did not wait for, as many as fit.
+	// left receives the offsets at which clients abandoned responses, as many as fit in its buffer.
 	left chan int64
 }
 
-// turnOn serves a path of an origin by a tap that begins closed.
+// turnOn serves a path of an origin through a tap that is initially closed.
 func turnOn(o *webtest.Origin, path string, at int64) *tap {
 	t := &tap{origin: o, at: at, opened: make(chan struct{}), left: make(chan int64, 64)}
 	t.open = sync.OnceFunc(func() { close(t.opened) })
@@ -41,7 +41,7 @@ func (t *tap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, &flow{tap: t, content: t.origin.Content(), w: w, ctx: r.Context()})
 }
 
-// flow is what one answer reads.
+// flow is the reader for one response.
 type flow struct {
 	tap     *tap
 	content webtest.Content
@@ -92,16 +92,16 @@ func (f *flow) wait() error {
 	}
 }
 
-// paritySecret signs what a hook is sent.
+// paritySecret signs the deliveries to a hook.
 const paritySecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
-// hook is a receiver of webhooks that refuses what is not signed.
+// hook is a webhook receiver that refuses unsigned requests.
 type hook struct {
 	t    *testing.T
 	URL  string
 	mu   sync.Mutex
 	seen []call
-	// answer answers the n-th call, from 1 on.
+	// answer responds to the n-th call, starting at 1.
 	answer func(n int, w http.ResponseWriter)
 }
 
@@ -124,7 +124,7 @@ func newHook(t *testing.T, answer func(n int, w http.ResponseWriter)) *hook {
 	return h
 }
 
-// accept answers 204 always.
+// accept always responds with 204.
 func accept(_ int, w http.ResponseWriter) { w.WriteHeader(http.StatusNoContent) }
 
 func (h *hook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -142,7 +142,7 @@ func (h *hook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.answer(n, w)
 }
 
-// signed checks a signature as docs/tasks.md says it is made.
+// signed verifies a signature as docs/tasks.md describes.
 func signed(h http.Header, body []byte) bool {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(paritySecret, "whsec_"))
 	if err != nil {
@@ -160,7 +160,7 @@ func (h *hook) calls() []call {
 	return append([]call(nil), h.seen...)
 }
 
-// brittle is a flow that breaks off where its tap is, and has no tap to open.
+// brittle is a flow that aborts the response at the offset of its tap instead of waiting.
 type brittle struct{ flow }
 
 func (b *brittle) Read(p []byte) (int, error) {

@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend/walk"
 )
 
-// listPlace implements [api.Places] with the settings of the namespace, or of the command that asks.
+// listPlace implements [api.Places] with the settings of the namespace, or of the calling command.
 func (n *Node) listPlace(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	scope := n.scopes.in(ctx)
 	backends := scope.backends

@@ -17,7 +17,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// slow is an answer that takes its time.
+// slow is a slow response.
 type slow struct {
 	http.ResponseWriter
 	limit *rate.Limiter
@@ -31,8 +31,8 @@ func (s slow) Write(p []byte) (int, error) {
 	return s.ResponseWriter.Write(p)
 }
 
-// TestPlayers has ffprobe and curl read a film long before it has been downloaded. What
-// ffprobe looks for lies at its end.
+// TestPlayers has ffprobe and curl read a film long before its download completes. The data that
+// ffprobe needs is at the end of the film.
 func TestPlayers(t *testing.T) {
 	run := func(name string, args ...string) []byte {
 		t.Helper()

@@ -12,8 +12,8 @@ var (
 	errStopping = errcode.Errorf(errcode.ShuttingDown, "the node is stopping")
 )
 
-// readiness is why a node does not serve, or nil when it does. It goes from
-// starting to ready to stopping, and never back; meanwhile it may drain.
+// readiness holds the reason why a node does not serve, or nil if it serves. A node goes from
+// starting to ready to stopping, never back, and may drain in between.
 type readiness struct {
 	reason   atomic.Pointer[errcode.Error]
 	draining atomic.Bool
@@ -33,7 +33,7 @@ func (r *readiness) ready() {
 	}
 }
 
-// started fails until the node has been ready once.
+// started returns an error until the node has become ready for the first time.
 func (r *readiness) started() error {
 	select {
 	case <-r.became:

@@ -14,8 +14,8 @@ import (
 	"godwit/node/secret"
 )
 
-// notifyHangup returns a channel of SIGHUPs, and what ends it. A node with
-// nothing to reload leaves the signal to its program: a hangup ends a get, but not serve.
+// notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. A node
+// with nothing to reload leaves the signal to its program, where a hangup ends get but not serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
 	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil {
@@ -24,8 +24,8 @@ func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	return hangup, func() { signal.Stop(hangup) }
 }
 
-// lookAgain is how often the node looks whether its files have changed: where they
-// are mounted, nobody can send it a signal.
+// lookAgain is how often the node checks whether its files have changed, because no signal is sent
+// when mounted files change.
 const lookAgain = time.Minute
 
 // reloadOn reloads at each signal and when a file has changed, until ctx ends.
@@ -43,8 +43,8 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 			}
 		case <-hangup:
 		}
-		// Before they are read: what changes meanwhile is read again. What could not be
-		// read is, too: no file may have changed when it can be.
+		// Stat the files before reading them, so that a change in between causes another reload. A
+		// failed reload is repeated too, because a file may become readable without changing.
 		now := n.files()
 		if err := n.Reload(); err != nil {
 			n.cfg.Logger.WarnContext(ctx, "reload failed, what could not be read stays as it was", slog.Any("error", err))
@@ -56,7 +56,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup <-chan os.Signal) error {
 	}
 }
 
-// files describes what Reload reads, nil for a file that is not there.
+// files returns the file info of each file that Reload reads, with nil for a missing file.
 func (n *Node) files() []os.FileInfo {
 	var out []os.FileInfo
 	for _, path := range []string{n.cfg.APITokenFile, n.cfg.TLSCert, n.cfg.TLSKey, n.cfg.File} {
@@ -69,8 +69,8 @@ func (n *Node) files() []os.FileInfo {
 	return out
 }
 
-// unchanged compares the files as well: two that were written together have one time, and
-// often one size.
+// unchanged also compares the identity of the files, because two files that were written together
+// have the same time and often the same size.
 func unchanged(a, b os.FileInfo) bool {
 	if a == nil || b == nil {
 		return a == b
@@ -78,8 +78,8 @@ func unchanged(a, b os.FileInfo) bool {
 	return os.SameFile(a, b) && a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size()
 }
 
-// Reload reads the token file, the certificate and the limits of links again, and reopens the audit
-// log. What cannot be read stays as it was.
+// Reload rereads the token file, the certificate and the limits of links, and reopens the audit
+// log. A setting that cannot be read keeps its old value.
 func (n *Node) Reload() error {
 	failures := []error{n.audit.Reopen()}
 	if n.tokens != nil {

@@ -14,8 +14,8 @@ import (
 	"godwit/node/tlsconfig"
 )
 
-// TestChangedFilesAreReadAgain replaces a certificate as an orchestrator does that
-// mounts it: by a link, and without a signal.
+// TestChangedFilesAreReadAgain replaces a mounted certificate as an orchestrator does, through a
+// link and without a signal.
 func TestChangedFilesAreReadAgain(t *testing.T) {
 	mount := t.TempDir()
 	link := func(to string) {
@@ -56,7 +56,7 @@ func TestChangedFilesAreReadAgain(t *testing.T) {
 		if n.cert.Current() == first {
 			t.Error("not read again after a change")
 		}
-		// What cannot be used leaves what was.
+		// An unusable certificate leaves the previous certificate in place.
 		second := n.cert.Current()
 		link(mount)
 		time.Sleep(lookAgain)
@@ -66,8 +66,8 @@ func TestChangedFilesAreReadAgain(t *testing.T) {
 	})
 }
 
-// TestFailedReloadsAreRepeated: what kept a file from being read may end without
-// any file changing, as when too many are open.
+// TestFailedReloadsAreRepeated checks a read error that ends without any file changing, as when too
+// many files are open.
 func TestFailedReloadsAreRepeated(t *testing.T) {
 	cert, key := writeCertificate(t, t.TempDir())
 	n := &Node{cfg: config.Config{TLSCert: cert, TLSKey: key, Logger: slog.New(slog.DiscardHandler)}}
@@ -81,7 +81,7 @@ func TestFailedReloadsAreRepeated(t *testing.T) {
 		first := n.cert.Current()
 		go func() { _ = n.reloadOn(ctx, nil) }()
 		synctest.Wait()
-		// A change of permissions is none of what is looked at.
+		// The node does not detect a change of permissions as a change of the file.
 		later := time.Unix(1e9, 0)
 		if err := errors.Join(os.Chtimes(cert, later, later), os.Chmod(key, 0o604)); err != nil {
 			t.Fatal(err)

@@ -132,7 +132,7 @@ func TestNewAccessKeyReachesARunningTransfer(t *testing.T) {
 	p.create(want)
 	p.eventually("the upload has begun", func() bool { return len(server.Uploads()) == 1 })
 
-	// As another node would: the cache of this node is not told.
+	// Change the record as another node would, without updating this node's cache.
 	_, err := p.node.remotes.Records.ChangeRemote(p.ctx, "lake", func(r *remote.Remote) error {
 		r.Secret.AccessKeyID = "new"
 		return nil

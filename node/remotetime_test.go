@@ -13,7 +13,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestRemoteTime gives a result the time that it has at the server.
+// TestRemoteTime checks that a result gets the modification time of the file on the server.
 func TestRemoteTime(t *testing.T) {
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
 	path := filepath.Join(t.TempDir(), "f")

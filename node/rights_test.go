@@ -13,8 +13,8 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// Who may only put objects can have results in S3: new ones, and those that an error
-// has interrupted.
+// The permission to put objects is enough to store results in S3, both new results and results that
+// an error has interrupted.
 func TestRightToPutIsEnough(t *testing.T) {
 	fake := s3test.NewFake(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", s3test.AccessKey)

@@ -62,7 +62,8 @@ func addNamespaces(t *testing.T, n *Node, all ...*pb.Namespace) {
 	}
 }
 
-// routesOfRows assigns the routes to the rows of the table in docs/teams.md, by how a row begins.
+// routesOfRows assigns the routes to the rows of the table in docs/teams.md, keyed by the beginning
+// of each row.
 var routesOfRows = map[string]string{
 	"see its own identity": "GetCaller GetNamespace ListNamespaces /openapi.yaml",
 	"see the status": `GetTransfer ListTransfers GetSummary WatchTransfers ExplainTransfer GetSync ListSyncs ExplainSync WatchSync ListSyncEntries

@@ -41,8 +41,8 @@ func (g grant) equal(o grant) bool {
 // scopes has the current scope of each namespace. It implements [actors.Scopes].
 type scopes struct {
 	node *Node
-	// whole has all rights of the node. It is the scope of the default namespace while no other one has
-	// roots.
+	// whole has all rights of the node. It is the scope of the default namespace while no other
+	// namespace has roots.
 	whole *scope
 
 	mu     sync.Mutex
@@ -75,7 +75,7 @@ func (s *scopes) of(ns string) *scope {
 	return s.byName[ns]
 }
 
-// open makes a scope. The credentials of the node stay with the default namespace.
+// open creates a scope. Only the default namespace gets the credentials of the node.
 func (s *scopes) open(ns string, g grant) *scope {
 	n := s.node
 	config, hub := n.networkConfig(), serviceHub()

@@ -82,7 +82,7 @@ func (n *Node) openAPI() error {
 	return err
 }
 
-// serve is the life of the API.
+// serve runs the API until it is closed.
 func (n *Node) serve() error {
 	var err error
 	if n.cert != nil {
@@ -96,7 +96,7 @@ func (n *Node) serve() error {
 	return fmt.Errorf("serve the API: %w", err)
 }
 
-// closeAPI ends streams, waits for calls, and cuts what is left.
+// closeAPI ends streams, waits for calls, and closes the remaining connections.
 func (n *Node) closeAPI(ctx context.Context) {
 	close(n.closing)
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)

@@ -11,8 +11,8 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// A transfer to S3 goes on at the server where it was created, wherever the settings of
-// a later process lead.
+// A transfer to S3 resumes at the server where it was created, regardless of the settings of a
+// later process.
 func TestTransferStaysAtItsServer(t *testing.T) {
 	private, other := s3test.NewFake(t), s3test.NewFake(t)
 	origin := webtest.New(t, webtest.Options{Seed: 3, Size: 1 << 10})
@@ -57,8 +57,8 @@ func TestTransferStaysAtItsServer(t *testing.T) {
 	}
 }
 
-// A state store in S3 lies where the settings of AWS lead, if its URL names no server,
-// and results go there too.
+// If the URL of an S3 state store names no server, the AWS settings select the server, and results
+// go to that server too.
 func TestStateStoreFollowsTheSettings(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("AWS_ENDPOINT_URL_S3", "")

@@ -14,8 +14,8 @@ import (
 	"godwit/node/config"
 )
 
-// maxSocketPath is the longest path that every system takes for a socket:
-// sockaddr_un has room for 104 bytes on BSD and 108 on Linux, one of them NUL.
+// maxSocketPath is the longest socket path that every system accepts. sockaddr_un holds 104 bytes
+// on BSD and 108 on Linux, including the NUL.
 const maxSocketPath = 103
 
 // socketPath is where the node of a data dir listens: in the data dir or, when
@@ -34,8 +34,8 @@ func socketPath(dataDir string) (string, error) {
 	return path, privateFolder(folder)
 }
 
-// privateFolder makes a folder that only we can use; one that is there must be
-// ours alone, because anybody can make names in a temporary folder.
+// privateFolder creates a folder that only the current user can use. An existing folder must
+// already be private to the user, because anyone can create names in a temporary folder.
 func privateFolder(path string) error {
 	err := os.Mkdir(path, 0o700)
 	if err == nil || !errors.Is(err, fs.ErrExist) {
@@ -51,14 +51,14 @@ func privateFolder(path string) error {
 	return nil
 }
 
-// privately makes a socket ours alone from its first moment, where the system
-// can do that; elsewhere the folder has to.
+// privately makes a socket private to the user from its creation, on systems that support this.
+// Elsewhere the folder must protect the socket.
 var privately = net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 	return c.Control(closeToOthers)
 }}
 
-// listenPrivate listens on a socket that only we can connect to. Who calls it
-// holds the lock, so that a socket that is there is a dead one.
+// listenPrivate listens on a socket to which only the current user can connect. The caller must
+// hold the lock, so any existing socket is stale.
 func listenPrivate(path string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 	"godwit/storage/dir"
 )
 
-// openStores opens where results go. Files are left out where none may lie.
+// openStores opens the stores for results. The file store is omitted if no files are allowed.
 func (n *Node) openStores() (err error) {
 	if n.state, err = config.ParseStateStore(n.cfg.StateStore); err != nil {
 		return err
@@ -26,8 +26,8 @@ func (n *Node) openStores() (err error) {
 	return n.openFiles()
 }
 
-// openFiles opens the store of files: for a person anywhere, otherwise below the
-// roots and where sources are spooled.
+// openFiles opens the file store. For a user's command it covers all paths; otherwise it covers the
+// roots and the spool.
 func (n *Node) openFiles() error {
 	var roots []string
 	if spool := n.state.SpoolDir(); spool != "" {

@@ -22,7 +22,7 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// Every series is there before the first transfer.
+// Every series exists before the first transfer.
 func TestMetricsBeginAtZero(t *testing.T) {
 	n := startNode(t, config.Config{})
 	text := get(t, http.DefaultClient, "http://"+n.Addr()+"/metrics", http.StatusOK)
@@ -61,7 +61,7 @@ func serviceManager(t *testing.T) *net.UnixConn {
 	return conn
 }
 
-// wantNotice reads until the node says what is wanted.
+// wantNotice reads notifications until the node sends want.
 func wantNotice(t *testing.T, conn *net.UnixConn, want string) {
 	t.Helper()
 	for {
@@ -93,7 +93,7 @@ func TestServiceManagerIsTold(t *testing.T) {
 	wantNotice(t, manager, "WATCHDOG=1")
 	stop()
 	wantNotice(t, manager, "STOPPING=1")
-	// A manager never stops reading: nobody could write to it any more.
+	// A real manager never stops reading, because that would block all writers.
 	go func() { _, _ = io.Copy(io.Discard, manager) }()
 	if err := <-ended; err != nil {
 		t.Fatal(err)
@@ -180,7 +180,7 @@ func TestNodeOnS3(t *testing.T) {
 	}
 }
 
-// A socket has no moment in which others could connect to it.
+// Other users can never connect to the socket, not even briefly.
 func TestSocketIsPrivateFromTheStart(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems rely on the folder")

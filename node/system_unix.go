@@ -12,6 +12,6 @@ func ownedByUs(info os.FileInfo) bool {
 	return ok && int(st.Uid) == os.Getuid()
 }
 
-// closeToOthers takes a socket's mode away from others before it has a name.
-// Linux makes the name with it; what other systems say does not matter.
+// closeToOthers makes a socket's mode private before the socket is bound. Linux creates the socket
+// file with that mode. Errors on other systems are ignored.
 func closeToOthers(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) }

@@ -65,7 +65,7 @@ func TestTakeoverOfFileServers(t *testing.T) {
 	}
 }
 
-// untilStored watches the transfer until so many bytes are stored.
+// untilStored watches the transfer until size bytes are stored.
 func untilStored(t *testing.T, a *Attachment, size int64) {
 	t.Helper()
 	stream, err := attached(a).WatchTransfers(t.Context(), connect.NewRequest(&pb.WatchTransfersRequest{Ids: []string{"t1"}}))

@@ -60,8 +60,8 @@ func TestTakeoverFromAKilledProcess(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	checkContent(t, dest, origin)
-	// What was in flight is fetched again, and no more. (What the origin has sent
-	// says less: it fills the buffers of connections that are closed.)
+	// Only the bytes in flight are fetched again. (The origin's count is less precise, because it
+	// includes the buffers of closed connections.)
 	if received := got.GetProgress().GetBytesOnWire(); received > size+64<<20 {
 		t.Errorf("received %d bytes of a file of %d", received, size)
 	}

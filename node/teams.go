@@ -57,8 +57,8 @@ func (n *Node) openAudit() (err error) {
 	return nil
 }
 
-// announceTeams makes all other members read the record of teams again, and returns the error of one
-// that has not confirmed it. The member may be nil.
+// announceTeams makes all other members reread the record of teams, and returns an error if any
+// member has not confirmed. m may be nil.
 func (m *member) announceTeams(ctx context.Context) error {
 	if m == nil || m.gossip == nil {
 		return nil

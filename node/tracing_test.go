@@ -31,7 +31,7 @@ func attribute(s *tracepb.Span, key string) string {
 	return ""
 }
 
-// startCollector points this process, and those that it starts, to a collector.
+// startCollector points this process and its child processes to a collector.
 func startCollector(t *testing.T) <-chan *tracepb.Span {
 	t.Helper()
 	spans := make(chan *tracepb.Span, 10)
@@ -52,7 +52,7 @@ func startCollector(t *testing.T) <-chan *tracepb.Span {
 	return spans
 }
 
-// TestTraceOverATakeover: each owner has a span, also the one that was killed.
+// TestTraceOverATakeover checks that each owner has a span, including the killed owner.
 func TestTraceOverATakeover(t *testing.T) {
 	const size, trace, caller = 8 << 20, "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 	exported := startCollector(t)
@@ -89,8 +89,8 @@ func TestTraceOverATakeover(t *testing.T) {
 	}
 }
 
-// TestWebhookCarriesTheTrace from CreateTransfer to the receiver of its completion group, if
-// traces are exported.
+// TestWebhookCarriesTheTrace checks that, if traces are exported, the trace of CreateTransfer
+// reaches the receiver of the completion group's webhook.
 func TestWebhookCarriesTheTrace(t *testing.T) {
 	const traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 	for name, want := range map[string]string{"on": traceparent, "off": ""} {

@@ -21,7 +21,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// shelf serves files by name, and the list of them at /list. It counts what it is asked.
+// shelf serves files by name, and their list at /list. It counts the requests.
 type shelf struct {
 	*httptest.Server
 	mu       sync.Mutex
@@ -73,7 +73,7 @@ func (c *counted) Write(b []byte) (int, error) {
 	return c.ResponseWriter.Write(b)
 }
 
-// change changes what is served, and begins to count anew.
+// change changes the served content and resets the counts.
 func (s *shelf) change(with func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +87,7 @@ func (s *shelf) counts() (requests, bytes int) {
 	return s.requests, s.bytes
 }
 
-// warm makes a set of a shelf in a folder.
+// warm creates a warm set that copies a shelf to a folder.
 func (p *parity) warm(s *shelf, change func(*pb.WarmSet)) {
 	p.Helper()
 	set := &pb.WarmSet{Name: "w", Download: &pb.Transfer{
@@ -97,7 +97,7 @@ func (p *parity) warm(s *shelf, change func(*pb.WarmSet)) {
 	must(p.c.CreateWarmSet(p.ctx, set))(p)
 }
 
-// ran waits until the last run of the set has ended. The first begins by itself.
+// ran waits until the last run of the set has ended. The first run starts automatically.
 func (p *parity) ran() *pb.WarmSet {
 	p.Helper()
 	var set *pb.WarmSet
@@ -114,7 +114,7 @@ func (p *parity) runAgain() *pb.WarmSet {
 	return p.ran()
 }
 
-// outcomes are those of the items, by the last segment of their URLs.
+// outcomes returns the outcomes of the items, by the last segment of their URLs.
 func outcomes(set *pb.WarmSet) map[string]string {
 	out := map[string]string{}
 	for _, item := range set.GetItems() {
@@ -161,7 +161,7 @@ func TestWarmSet(t *testing.T) {
 	wantOutcomes(t, p.runAgain(), "a:UNCHANGED b:NEW c:NEW")
 	p.wantFile("b", "2")
 
-	// What somebody has written to is fetched again; what is gone there stays here.
+	// A locally modified file is fetched again. A file that is gone from the server is kept.
 	s.change(func() { delete(s.files, "c") })
 	if err := os.WriteFile(filepath.Join(p.root, "warm", "a"), []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
@@ -202,9 +202,9 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 	}
 }
 
-// TestWarmSetUnchanged looks at a set in which nothing has changed: that costs one request
-// for each URL and no content. A long test has as many URLs as a set has by default; most of
-// its time is taken by their first downloads.
+// TestWarmSetUnchanged checks that a run of an unchanged set costs one request per URL and no
+// content. A long test uses a set's default number of URLs, and spends most of its time on their
+// first downloads.
 func TestWarmSetUnchanged(t *testing.T) {
 	n := 100
 	if os.Getenv("GODWIT_TEST_LONG") == "1" {
@@ -258,8 +258,8 @@ func TestWarmSetBounds(t *testing.T) {
 	}
 }
 
-// TestWarmSetChangedWhileItRuns gives a set another list, and then removes it, each time
-// while it is downloading.
+// TestWarmSetChangedWhileItRuns replaces the list of a set and then removes the set, each time
+// while the set is downloading.
 func TestWarmSetChangedWhileItRuns(t *testing.T) {
 	o := newOrigin(t)
 	turnOn(o, "/held", 100<<10)
@@ -292,7 +292,7 @@ func TestWarmSetChangedWhileItRuns(t *testing.T) {
 	p.refused(err, "warm.not_found")
 }
 
-// TestWarmSetRemovedWhileItCreatesDownloads: none of them is left.
+// TestWarmSetRemovedWhileItCreatesDownloads checks that no download remains.
 func TestWarmSetRemovedWhileItCreatesDownloads(t *testing.T) {
 	o := newOrigin(t)
 	turnOn(o, "/held", 100<<10)
@@ -317,7 +317,7 @@ func TestWarmSetRemovedWhileItCreatesDownloads(t *testing.T) {
 	p.eventually("all downloads are canceled", func() bool { return open() == 0 })
 }
 
-// TestWarmSetGoesOnAfterARestart stops the node in the middle of a run: the next one ends the
+// TestWarmSetGoesOnAfterARestart stops the node in the middle of a run. The next node finishes the
 // same run.
 func TestWarmSetGoesOnAfterARestart(t *testing.T) {
 	o := newOrigin(t)
@@ -367,7 +367,7 @@ func TestWarmSetRefuses(t *testing.T) {
 	}
 }
 
-// A new version may have an earlier date, and a web page is no new version.
+// A new version may have an earlier date, and a web page is not a new version.
 func TestWarmSetComparesVersions(t *testing.T) {
 	var mu sync.Mutex
 	content, modified := "first", time.Now().Add(-time.Hour)

@@ -122,8 +122,8 @@ func Start(ctx context.Context, work func() error) <-chan error {
 }
 
 // Guard returns a function that calls work and reports a panic as [Call] does, for timers and wait
-// groups. The function returns normally after a panic, so code that would take that for success
-// must use [Func] or [Start].
+// groups. The function returns normally after a panic, so code that would treat a normal return as
+// success must use [Func] or [Start].
 func Guard(ctx context.Context, work func()) func() {
 	return func() {
 		_ = Call(ctx, func() error { // a panic has been reported

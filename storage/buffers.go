@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// BufferPool lends buffers from one budget of bytes. It is the back-pressure of a node: a caller
-// waits, in the order of the calls, until the budget has room.
+// BufferPool lends buffers from one budget of bytes. It provides the back-pressure of a node:
+// callers wait, in the order of their calls, until the budget has capacity.
 //
 // Returned buffers are kept for reuse and count against the budget, so that used and idle buffers
 // together never exceed it. A pool is safe for concurrent use.
@@ -44,9 +44,9 @@ func (p *BufferPool) InUse() int64 {
 	return p.inUse
 }
 
-// Get waits until the budget has room and returns a buffer of length n, whose
-// content is arbitrary. [ErrInvalid] when n is negative or more than the whole
-// budget, [ErrUnavailable] when ctx ended first.
+// Get waits until the budget has capacity and returns a buffer of length n, whose content is
+// arbitrary. It returns [ErrInvalid] if n is negative or exceeds the whole budget, and
+// [ErrUnavailable] if ctx ends first.
 func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	if n < 0 || int64(n) > p.budget {
 		return nil, &Error{
@@ -67,7 +67,7 @@ func (p *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	return make([]byte, n, size), nil
 }
 
-// Put returns a buffer of Get to the pool; the caller must not use it any more. The slice may be
+// Put returns a buffer from Get to the pool; the caller must not use it any more. The slice may be
 // shortened at its end, never at its start.
 func (p *BufferPool) Put(buf []byte) {
 	size := cap(buf)
@@ -115,8 +115,8 @@ func (p *BufferPool) pop(class int) []byte {
 	return buf
 }
 
-// sizeClass rounds n up so that sizes near each other share buffers: powers of
-// two up to 64 KiB, then multiples of 64 KiB, from 1 MiB on multiples of 1 MiB.
+// sizeClass rounds n up so that similar sizes share buffers. The classes are powers of two up to 64
+// KiB, multiples of 64 KiB up to 1 MiB, and multiples of 1 MiB above that.
 func sizeClass(n int) int {
 	const small, large = 64 << 10, 1 << 20
 	switch {

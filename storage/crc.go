@@ -9,12 +9,11 @@ const (
 	crcByte uint64 = 1 << (63 - 8)
 )
 
-// CombineCRC64 returns the CRC-64/NVME of two strings of bytes put together,
-// given the CRC of each and the length of the second in bytes. The CRC of
-// nothing is 0.
+// CombineCRC64 returns the CRC-64/NVME of the concatenation of two byte strings, given the CRC of
+// each and the length of the second in bytes. The CRC of the empty string is 0.
 //
-// Appending len2 bytes multiplies the first CRC by x^(8*len2) modulo the
-// polynomial; the method is that of zlib's crc32_combine.
+// Appending len2 bytes multiplies the first CRC by x^(8*len2) modulo the polynomial, as in zlib's
+// crc32_combine.
 func CombineCRC64(crc1, crc2 uint64, len2 int64) uint64 {
 	shift, square := crcOne, crcByte
 	for n := len2; n > 0; n >>= 1 {

@@ -13,14 +13,15 @@ func (k Kind) Error() string { return string(k) }
 
 // Kinds of errors. The methods of [RecordStore] and [ObjectStore] name those that they return.
 const (
-	// ErrNotFound: the key or object does not exist. Definite.
+	// ErrNotFound means that the key or object definitely does not exist.
 	ErrNotFound Kind = "not found"
-	// ErrExists: create-if-absent lost; something is there. Definite for the
-	// store's view, yet it may be our own earlier write: see Settle.
+	// ErrExists means that a create-if-absent write failed because the key or object exists. The
+	// existing content may be the caller's own earlier write; see Settle.
 	ErrExists Kind = "already exists"
 	// ErrMismatch: the version given is not the current one (HTTP 412).
 	ErrMismatch Kind = "version mismatch"
-	// ErrConflict: concurrent writers, the store does not say who won (409).
+	// ErrConflict means that writes were concurrent and the store does not report which one won
+	// (HTTP 409).
 	ErrConflict Kind = "conflicting operation"
 	// ErrUnknown: the write may or may not have happened (timeout, broken
 	// connection, 5xx after the request was sent).
@@ -32,7 +33,7 @@ const (
 	ErrDenied Kind = "access denied"
 	// ErrFull: no space or quota left.
 	ErrFull Kind = "no space left"
-	// ErrNoUpload: the upload does not exist (any more).
+	// ErrNoUpload: the upload does not exist, or no longer exists.
 	ErrNoUpload Kind = "no such upload"
 	// ErrPartLost: a part that should be there is missing or differs.
 	ErrPartLost Kind = "part lost"
@@ -52,7 +53,7 @@ const (
 var (
 	// ErrOutside: the name, or a link in its path, leads out of the allowed folders.
 	ErrOutside = errors.New("outside of every allowed folder")
-	// ErrNotFile: a folder, a pipe or a device has the name.
+	// ErrNotFile: the name belongs to a folder, a pipe or a device.
 	ErrNotFile = errors.New("not a regular file")
 )
 

@@ -33,8 +33,7 @@ type Limits struct {
 	Checkpoint time.Duration
 }
 
-// StreamBuffer is the memory in bytes that a part streamed into a store which
-// is not Buffered needs.
+// StreamBuffer is the memory in bytes that one part needs in a store that is not Buffered.
 const StreamBuffer = 256 << 10
 
 // Upload names one object under construction.
@@ -61,9 +60,9 @@ type Part struct {
 
 // BeginOptions describe an object about to be built.
 type BeginOptions struct {
-	// Token identifies this attempt of this transfer, is unique to it and safe
-	// as a file name. It is kept with the object so that a later owner
-	// recognises its own result (see ObjectInfo.Token).
+	// Token uniquely identifies this attempt of this transfer, and is safe as a file name. It is
+	// stored with the object so that a later owner recognizes its own result (see
+	// ObjectInfo.Token).
 	Token string
 	// Size is the object's size in bytes, or UnknownSize.
 	Size int64
@@ -74,7 +73,7 @@ type BeginOptions struct {
 	// Replace reports that Complete will be allowed to replace an object. Without it a store that
 	// cannot prevent replacing fails with ErrUnsupported.
 	Replace bool
-	// ContentType is kept with the object where the store can.
+	// ContentType is stored with the object, if the store supports that.
 	ContentType string
 	// Header has additional headers for an object in S3.
 	Header http.Header
@@ -99,23 +98,23 @@ type CompleteOptions struct {
 	// store refuses (ErrCorrupt) to publish anything else.
 	Size  int64
 	CRC64 uint64
-	// NoCRC64 is that of BeginOptions. All checksums are 0 then.
+	// NoCRC64 is the same as in BeginOptions. If it is set, all checksums are 0.
 	NoCRC64 bool
-	// Replace allows replacing an object of the same name; without it
-	// Complete returns ErrExists when there is one that is not ours.
+	// Replace allows replacing an object of the same name. Without it, Complete returns ErrExists
+	// if an object with that name exists and is not ours.
 	Replace bool
 	// TrustServer leaves the protection of an existing object to the server alone. It is for probes
 	// of the server, and for names that a listing has shown to be free.
 	TrustServer bool
-	// Check verifies the parts again before they are published, where the store would not do so by
-	// itself; ErrPartLost if one has changed. It is for callers that did not write the parts just
-	// now.
+	// Check verifies the parts again before they are published, if the store does not do so
+	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just
+	// write the parts.
 	Check bool
-	// ModTime is set on the result where the store can, when not zero.
+	// ModTime, if not zero, is set on the result, if the store supports that.
 	ModTime time.Time
 	// Mode, if not nil, has the permissions of a local file.
 	Mode *fs.FileMode
-	// Header and ContentType are those of BeginOptions.
+	// Header and ContentType are the same as in BeginOptions.
 	Header      http.Header
 	ContentType string
 }
@@ -124,7 +123,7 @@ type CompleteOptions struct {
 type ObjectInfo struct {
 	Size    int64
 	ModTime time.Time
-	// Changed is when anything about the object changed last, its name for example.
+	// Changed is the time of the last change of any kind to the object, including a rename.
 	Changed time.Time
 	// ETag changes whenever the content changes.
 	ETag string
@@ -133,33 +132,31 @@ type ObjectInfo struct {
 	// Token is the BeginOptions.Token the object was built with, if the store
 	// keeps it and the size is still the same.
 	Token string
-	// ContentType is the object's, "" where the store keeps none.
+	// ContentType is the object's content type, or "" if the store keeps none.
 	ContentType string
 	// CRC64 is the CRC-64/NVME of the content when the store knows it.
 	CRC64    uint64
 	HasCRC64 bool
 }
 
-// PartWriter takes the bytes of one part. It is used by one goroutine. After an
-// error of the source (not of the writer) more bytes may follow: the writer
-// keeps what it has.
+// PartWriter receives the bytes of one part. It is used by one goroutine. After an error of the
+// source, as opposed to the writer, the writer keeps its bytes and accepts more.
 type PartWriter interface {
-	// ReadFrom appends bytes of r until the part is full or r ends or fails.
-	// Errors of r come back as they are; errors of the store as *[Error]. It
-	// never reads more than the part has room for.
+	// ReadFrom appends bytes from r until the part is full or r ends or fails. Errors from r are
+	// returned unchanged, and errors of the store as *[Error]. It never reads more than fits into
+	// the part.
 	io.ReaderFrom
-	// Len is the number of bytes taken so far, a beginning included.
+	// Len returns the number of bytes received so far, including a prefix passed to ContinuePart.
 	Len() int64
 	// Bytes is the content so far for buffered stores and nil for others. It
 	// is valid until Commit or Discard.
 	Bytes() []byte
-	// Flush lets ReadBack see the bytes so far, which are no more stored than before.
-	// It does nothing where parts are buffered.
+	// Flush makes the bytes written so far visible to ReadBack, but does not commit them. It does
+	// nothing if parts are buffered.
 	Flush() error
-	// Commit stores the part as it is and releases the writer's memory. A part
-	// that is shorter than announced must be the last one, or be continued. After an
-	// error the writer still holds the part: Commit may be repeated, and
-	// Discard must be called in the end.
+	// Commit stores the part and releases the writer's memory. A part that is shorter than
+	// announced must be the last part, or be extended with ContinuePart. After an error the writer
+	// still holds the part; Commit may be retried, and Discard must eventually be called.
 	Commit(ctx context.Context) (Part, error)
 	// Discard drops the part and releases the writer's memory. It is a no-op
 	// after Commit.
@@ -176,42 +173,41 @@ type ObjectStore interface {
 	Stat(ctx context.Context, name string) (ObjectInfo, error)
 	// Begin starts an object. Nothing becomes visible under its name.
 	Begin(ctx context.Context, name string, opts BeginOptions) (Upload, error)
-	// OpenPart waits for memory and returns a writer for one part. Number and
-	// Offset say where the part lies, size how long it is at most.
+	// OpenPart waits for memory and returns a writer for one part. number and offset give the
+	// position of the part, and size is its maximum length.
 	OpenPart(ctx context.Context, up Upload, number int, offset, size int64) (PartWriter, error)
-	// ContinuePart is OpenPart for a part whose beginning was committed, whole in
-	// the end with size bytes. What Commit returns includes the beginning.
-	// ErrUnsupported where parts are buffered.
+	// ContinuePart is like OpenPart, for a part whose beginning was already committed. size is the
+	// length of the whole part, and the result of Commit includes the beginning. It returns
+	// ErrUnsupported if parts are buffered.
 	ContinuePart(ctx context.Context, up Upload, beginning Part, size int64) (PartWriter, error)
-	// ListParts returns the parts that are stored intact, in order of their
-	// numbers: the store has checked the checksums of those that a power
-	// loss may have taken, where it can. ErrNoUpload when the upload is gone.
+	// ListParts returns the parts that are stored intact, ordered by number. If it can, the store
+	// verifies the checksums of the parts that a power loss may have damaged. It returns
+	// ErrNoUpload if the upload is gone.
 	ListParts(ctx context.Context, up Upload) ([]Part, error)
 	// Sync makes the parts committed so far survive a power loss. A store
 	// whose Commit is already durable does nothing.
 	Sync(ctx context.Context, up Upload) error
-	// ReadBack streams the object's first size bytes before it is published. Where
-	// nothing is stored they are anything. A stream that is an io.Seeker reads no more
-	// than it is asked for. ErrUnsupported where only published objects are readable.
+	// ReadBack streams the first size bytes of an unpublished object. Ranges that were not written
+	// have arbitrary content. A stream that is an io.Seeker reads no more than requested. ReadBack
+	// returns ErrUnsupported if only published objects are readable.
 	ReadBack(ctx context.Context, up Upload, size int64) (io.ReadCloser, error)
-	// Complete publishes exactly the given parts. Repeating it after it
-	// happened returns the same object. ErrExists when opts.Replace is false
-	// and another object has the name; ErrNoUpload when the upload is gone and
-	// no object with our Token is there; ErrPartLost when a part is missing or
-	// differs.
+	// Complete publishes exactly the given parts. Repeating a successful call returns the same
+	// object. It returns ErrExists if opts.Replace is false and a different object has the name,
+	// ErrNoUpload if the upload is gone and no object has our Token, and ErrPartLost if a part is
+	// missing or differs.
 	Complete(ctx context.Context, up Upload, parts []Part, opts CompleteOptions) (ObjectInfo, error)
-	// Put publishes a whole object that fits into memory without an upload. Repeating it
-	// after it happened returns the same object; ErrExists as with Complete. Without content (nil) it
-	// only confirms an earlier Put: ErrNoUpload if there was none.
+	// Put publishes a whole object from memory, without an upload. Repeating a successful call
+	// returns the same object. Put returns ErrExists as Complete does. With nil content it only
+	// confirms an earlier Put, and returns ErrNoUpload if there was none.
 	Put(ctx context.Context, name string, content []byte, opts CompleteOptions) (ObjectInfo, error)
 	// Abort removes the upload and its parts. An upload that is gone, or was
 	// completed, is no error.
 	Abort(ctx context.Context, up Upload) error
-	// Open streams a published object from offset to its end. ErrNotFound;
-	// ErrInvalid when offset is negative or beyond the end.
+	// Open streams a published object from offset to its end. It returns ErrNotFound if the object
+	// is missing, and ErrInvalid if offset is negative or beyond the end.
 	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, ObjectInfo, error)
-	// Delete removes a published object. One that is missing is no error;
-	// ErrInvalid when the name is that of something else, a folder for example.
+	// Delete removes a published object. A missing object is not an error. It returns ErrInvalid if
+	// the name belongs to something else, such as a folder.
 	Delete(ctx context.Context, name string) error
 }
 
@@ -221,13 +217,14 @@ type RangeOpener interface {
 	OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, ObjectInfo, error)
 }
 
-// Sited is an object store that can use several servers with the same names. An upload that was
-// begun at one of them is continued there, even if the settings have changed.
+// Sited is an object store that can use several servers with the same names. An upload resumes on
+// the server where it began, even if the settings have changed.
 type Sited interface {
 	ObjectStore
 	// Site identifies the server in use, without secrets: its URL, if it is not the default one,
 	// and a query.
 	Site() string
-	// At returns the store at a server that Site has returned. It does not fail; requests do.
+	// At returns the store for a server that Site has returned. At itself never fails; only
+	// requests to the store do.
 	At(site string) ObjectStore
 }

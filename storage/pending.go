@@ -7,18 +7,18 @@ import (
 
 // Pending is an upload that was begun, and neither published nor aborted.
 type Pending struct {
-	// Upload is what Abort takes. Where a store has cut the object's name its
-	// Name is the beginning of it only.
+	// Upload is the argument for Abort. If the store has truncated the object's name, Upload.Name
+	// is only a prefix of that name.
 	Upload Upload
-	// Names are the objects that it may become; see [PendingLister].
+	// Names lists the objects that the upload may become; see [PendingLister].
 	Names []string
 	// Changed is the time of the last change, by the store's clock.
 	Changed time.Time
-	// Size is the number of bytes stored, as far as the store tells.
+	// Size is the number of bytes stored, as far as the store reports it.
 	Size int64
 }
 
-// Published is an object that lies directly in a folder.
+// Published is an object that is stored directly in a folder.
 type Published struct {
 	Name    string
 	Changed time.Time
@@ -31,11 +31,11 @@ type PendingLister interface {
 	ObjectStore
 	// Clock is the store's time.
 	Clock(ctx context.Context, place string) (time.Time, error)
-	// ListPending calls visit for the uploads whose objects lie below a place.
+	// ListPending calls visit for the uploads whose objects are below a place.
 	ListPending(ctx context.Context, place string, visit func(Pending) error) error
 	// LastModified returns when an upload or one of its parts was last changed; ErrNoUpload if it
 	// is gone.
 	LastModified(ctx context.Context, up Upload) (time.Time, error)
-	// ListPublished calls visit for the objects that lie in a place.
+	// ListPublished calls visit for the objects that are directly in a place.
 	ListPublished(ctx context.Context, place string, visit func(Published) error) error
 }

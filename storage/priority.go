@@ -9,13 +9,14 @@ type Priority int
 const (
 	// PriorityLease is for leases and the record of owners. These requests never wait for others.
 	PriorityLease Priority = iota - 2
-	// PriorityHandover is for the requests with which a running transfer changes its node. The transfer
-	// stands still during several of them in a row, so they pass the queue of PriorityNormal.
+	// PriorityHandover is for the requests that move a running transfer to another node. The
+	// transfer is stalled during several such requests in a row, so they skip the queue of
+	// PriorityNormal.
 	PriorityHandover
 	// PriorityNormal is for requests that a caller or a transfer waits for, such as claims and ends.
 	PriorityNormal
-	// PriorityCreate is for the first record of a transfer, so that a long list does not hold up the
-	// transfers that exist.
+	// PriorityCreate is for the first record of a transfer, so that a long list of new transfers
+	// does not delay the existing ones.
 	PriorityCreate
 	// PriorityProgress is for the progress of running transfers.
 	PriorityProgress

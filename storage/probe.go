@@ -25,7 +25,7 @@ const (
 	ProbeWarn Outcome = "warn"
 	// ProbeFail is a broken promise.
 	ProbeFail Outcome = "fail"
-	// ProbeUnknown means that the store could not be asked.
+	// ProbeUnknown means that a request to the store failed, so the result is unknown.
 	ProbeUnknown Outcome = "unknown"
 )
 
@@ -39,7 +39,7 @@ type Check struct {
 	Err error
 }
 
-// Report is what a probe found.
+// Report is the result of a probe.
 type Report struct {
 	Checks []Check
 	// Safe reports whether all promises that were tested hold. A store that is not safe must not
@@ -62,10 +62,10 @@ const (
 	skewFail = 15 * time.Minute
 )
 
-// Probe tests whether a store keeps the promises of [RecordStore] that
-// ownership rests on: many stores accept a condition and ignore it. It writes
-// under "<prefix>/probe-…" and removes what it wrote. It takes a few thousand
-// requests; [ProbeQuick] takes about 170, in six round trips.
+// Probe tests whether a store provides the guarantees of [RecordStore] that ownership depends on,
+// because many stores accept a condition and ignore it. It writes under "<prefix>/probe-…" and
+// removes those records afterwards. It takes a few thousand requests; [ProbeQuick] takes about 170,
+// in six round trips.
 func Probe(ctx context.Context, rs RecordStore, prefix string) Report {
 	return probeRecords(ctx, rs, prefix, fullRounds, fullReads)
 }

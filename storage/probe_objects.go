@@ -9,9 +9,8 @@ import (
 	"github.com/minio/crc64nvme"
 )
 
-// ProbeObjects tests whether objects can be built, are published whole and
-// once, and go away again. It uses the given name, which must be free, and
-// removes the object.
+// ProbeObjects tests whether objects can be built, are published whole and only once, and can be
+// deleted. It uses the given name, which must be free, and removes the object.
 func ProbeObjects(ctx context.Context, os ObjectStore, name string) Report {
 	p := &objectProbe{store: os, name: name}
 	defer p.cleanup(ctx)
@@ -39,7 +38,7 @@ func ProbeObjects(ctx context.Context, os ObjectStore, name string) Report {
 type objectProbe struct {
 	store ObjectStore
 	name  string
-	// published is the upload of the check publish.
+	// published is the upload that the publish check used.
 	published testUpload
 	uploads   []Upload
 }

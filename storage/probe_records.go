@@ -40,8 +40,8 @@ func (p *probe) key() string {
 // body returns a body unlike any other.
 func (p *probe) body() []byte { return fmt.Appendf(nil, "%s body %d", p.folder, p.unique()) }
 
-// cleanup removes all records of the probe, even if ctx has ended. Errors are ignored: what is
-// left is small and has a unique name.
+// cleanup removes all records of the probe, even if ctx has ended. Errors are ignored, because
+// leftover records are small and have unique names.
 func (p *probe) cleanup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()

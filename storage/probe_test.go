@@ -66,7 +66,7 @@ func overwrite(ctx context.Context, rs storage.RecordStore, key string, body []b
 	}
 }
 
-// stale returns the first record that was read of each key for ever.
+// stale returns a Get function that always returns the first record that it read for each key.
 func stale(rs storage.RecordStore) func(context.Context, string) (storage.Record, error) {
 	var mu sync.Mutex
 	seen := make(map[string]storage.Record)
@@ -178,7 +178,8 @@ func TestProbePassesHonestStore(t *testing.T) {
 	}
 }
 
-// The probe of an unavailable store is neither safe nor a failure.
+// The probe of an unavailable store reports neither that the store is safe nor that it has failed a
+// check.
 func TestProbeOfUnavailableStore(t *testing.T) {
 	away := func(key string) error {
 		return &storage.Error{Op: "create", Name: key, Kind: storage.ErrUnavailable}

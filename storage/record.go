@@ -2,13 +2,12 @@ package storage
 
 import "context"
 
-// Version is the opaque token of one written body of one key. Two writes never
-// share a version as long as their bodies differ; bodies of godwit always do,
-// because each carries a write id (an S3 ETag is only an MD5 of the body).
+// Version is an opaque token for one written body of one key. Writes with different bodies never
+// share a version. An S3 ETag is only an MD5 of the body, so every body that godwit writes carries
+// a write id that makes it unique.
 type Version string
 
-// Record is one body as the store holds it, with the version to name when
-// replacing it.
+// Record is a stored body, with the version that a caller must pass to replace it.
 type Record struct {
 	Key     string
 	Body    []byte
@@ -30,26 +29,25 @@ func KeysOf(listed []Listed, err error) ([]string, error) {
 	return keys, err
 }
 
-// RecordStore keeps small bodies (at most [MaxRecordSize]) under keys and
-// changes them only conditionally.
+// RecordStore keeps small bodies (at most [MaxRecordSize]) under keys and changes them only
+// conditionally.
 //
-// Keys are slash-separated segments of [A-Za-z0-9._-], at most 255 bytes a
-// segment and 900 bytes in all; no key is a prefix folder of another key.
-// Reads see the last acknowledged write (read-after-write for one key); nothing
-// is promised across keys.
+// Keys are slash-separated segments of [A-Za-z0-9._-], at most 255 bytes per segment and 900 bytes
+// in total; no key is a parent folder of another key. Reads see the last acknowledged write
+// (read-after-write for one key); there is no guarantee across keys.
 //
-// Every method returns a *[Error] when it fails. A write that fails with
-// [ErrUnknown] may have happened: use [Settle]. Implementations never repeat
-// such a write automatically.
+// Every method returns a *[Error] when it fails. A write that fails with [ErrUnknown] may have
+// happened: use [Settle]. Implementations never retry such a write automatically.
 type RecordStore interface {
-	// Create writes the body if the key has none. ErrExists when it has one,
-	// ErrConflict when the store could not tell who won.
+	// Create writes the body if the key does not exist. It returns ErrExists if the key exists, and
+	// ErrConflict if the store cannot tell which concurrent write won.
 	Create(ctx context.Context, key string, body []byte) (Version, error)
-	// CompareAndSwap replaces the body if its version still is old.
-	// ErrMismatch when it is not, ErrNotFound when the key has no body,
-	// ErrConflict when the store could not tell who won.
+	// CompareAndSwap replaces the body if its current version equals old. It returns ErrMismatch if
+	// the version differs, ErrNotFound if the key does not exist, and ErrConflict if the store
+	// cannot tell which concurrent write won.
 	CompareAndSwap(ctx context.Context, key string, body []byte, old Version) (Version, error)
-	// Get returns body and version from one read. ErrNotFound when absent.
+	// Get returns the body and the version from one read. It returns ErrNotFound if the key does
+	// not exist.
 	Get(ctx context.Context, key string) (Record, error)
 	// List returns up to limit keys under prefix that sort after startAfter, in
 	// byte order. Fewer than limit keys means the end was reached. The listing
@@ -57,9 +55,8 @@ type RecordStore interface {
 	List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error)
 	// ListVersions is List with the version of each record.
 	ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]Listed, error)
-	// Delete removes the key if its version still is old. Deleting an absent
-	// key succeeds. Some stores ignore the condition, so callers delete only
-	// keys that are never written again.
+	// Delete removes the key if its current version equals old. Deleting an absent key succeeds.
+	// Some stores ignore the condition, so callers delete only keys that are never written again.
 	Delete(ctx context.Context, key string, old Version) error
 }
 

@@ -8,14 +8,14 @@ import (
 
 // Settle turns the outcome of a conditional write into a definite one.
 //
-// A write may report failure although it happened: the reply was lost, or a
-// retry inside some proxy met our own first attempt and got 412. As every body
-// carries a write id and so is unlike any other, reading the key back tells:
-// if it holds our body, we won. Settle returns the version when our body is
-// there; ErrMismatch (or ErrExists for a create) when another body is;
-// ErrNotFound when there is none and old was not empty; the original error
-// when nothing is there yet (the write did not happen and may be retried).
-// ErrUnknown means that even the read failed: the caller still knows nothing.
+// A write may report failure although it happened: the response was lost, or a retry inside a proxy
+// conflicted with our own first attempt and got 412. Every body carries a write id and is therefore
+// unique, so reading the key back shows whether the write succeeded.
+//
+// Settle returns the version if the key holds our body, and ErrMismatch (ErrExists for a create) if
+// it holds a different body. It returns ErrNotFound if the key is missing and old was not empty. If
+// nothing has been written yet, it returns the original error, and the write may be retried.
+// ErrUnknown means that the read failed too, so the outcome is still unknown.
 func Settle(ctx context.Context, rs RecordStore, key string, body []byte, old Version, err error) (Version, error) {
 	switch kind := KindOf(err); kind {
 	case ErrExists, ErrMismatch, ErrConflict, ErrUnknown:

@@ -13,8 +13,8 @@ func TestSettle(t *testing.T) {
 	ours, theirs := []byte("ours"), []byte("theirs")
 	for _, test := range []struct {
 		name string
-		// present is the current body of the key, nil for none; old reports whether the write
-		// named the version before.
+		// present is the current body of the key, or nil. old reports whether the write named the
+		// previous version.
 		present []byte
 		swap    bool
 		// stale: present was written after the version was read.

@@ -14,29 +14,29 @@ import (
 const (
 	// maxChanges is how often the content may change before the transfer fails.
 	maxChanges = 3
-	// maxRefetch is how many bytes a crash may cost: an upload that the store can find again is
-	// only recorded at once if its content is larger.
+	// maxRefetch is how many bytes a crash may cost. An upload that the store can find again is
+	// recorded immediately only if its content is larger.
 	maxRefetch = 64 << 20
-	// minStoreRetries is how many retries there are at least after a store has lost something.
+	// minStoreRetries is the minimum number of retries after a store has lost data.
 	minStoreRetries = 25
-	// maxStoreOutages keeps a transfer alive for about a day while its store is full or does not
-	// answer: with maxStoreBackoff two tries a minute.
+	// maxStoreOutages keeps a transfer alive for about a day while its store is full or
+	// unresponsive, at two attempts per minute (see maxStoreBackoff).
 	maxStoreOutages = 3000
 )
 
-// Apply is the one place that decides what a transfer does next. It takes the
-// state and an event and returns the new state and the effects to carry out,
-// in order. The given state must not be used afterwards.
+// Apply is the only function that decides what a transfer does next. Given the state and an event,
+// it returns the new state and the effects to execute, in order. The given state must not be used
+// afterwards.
 //
-// A command that the phase does not allow is refused with state.conflict and
-// changes nothing; a report that arrives too late for its phase is ignored.
+// A command that the phase does not allow is refused with state.conflict and changes nothing; a
+// report that arrives too late for its phase is ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	effects, err := s.Apply(ev, c)
 	return s, effects, err
 }
 
-// Apply is the function of that name for a state that is changed in place: it is too large to
-// be copied for each event.
+// Apply is like the function [Apply], but changes the state in place, because a State is too large
+// to copy for each event.
 func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
 	m.OnWire += c.OnWire
@@ -50,7 +50,7 @@ func (s *State) Apply(ev Event, c Context) ([]Effect, *errcode.Error) {
 	return m.effects, err
 }
 
-// machine carries one call of Apply.
+// machine is the state of one call of Apply.
 type machine struct {
 	*State
 	c       Context
@@ -112,8 +112,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	return nil
 }
 
-// handleCommand handles what users want. Some of these events are large: they are not on the
-// stack when others are handled.
+// handleCommand handles user commands. It is a separate function to keep these events, some of
+// which are large, off the stack while other events are handled.
 func (m *machine) handleCommand(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case Start:
@@ -203,7 +203,7 @@ func (m *machine) movedBytes() int64 {
 	return m.Gen.Ledger.Bytes()
 }
 
-// hasPlan reports whether an answer was accepted.
+// hasPlan reports whether a response was accepted.
 func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
@@ -254,7 +254,7 @@ func (m *machine) request(whole bool) {
 	m.do(Open{URL: m.SourceURL(), Offset: offset, Whole: whole})
 }
 
-// addAttempt adds a request to the history. It is copied, because snapshots share it.
+// addAttempt adds a request to the history. It copies the history, because snapshots share it.
 func (m *machine) addAttempt(a Attempt) {
 	old := m.History[max(0, len(m.History)+1-maxHistory):]
 	m.History = append(slices.Clone(old), a)
@@ -288,8 +288,9 @@ func (m *machine) wantOffset() int64 {
 	return offset + m.Gen.Ledger.Beginning(n).Size
 }
 
-// dropGeneration drops the content fetched so far: the next answer starts a new generation. That
-// is recorded first, because a record that names an upload says that there is no other one.
+// dropGeneration drops the content fetched so far, so that the next response starts a new
+// generation. The drop is recorded first, because a record that names an upload implies that no
+// other upload exists.
 func (m *machine) dropGeneration() {
 	if m.Gen.Ledger.Bytes() > 0 {
 		m.Restarts++
@@ -314,7 +315,7 @@ func (m *machine) removeUpload() {
 	m.addGarbage()
 }
 
-// addGarbage marks the upload for removal, once that is recorded.
+// addGarbage marks the upload for removal, which happens after the mark is recorded.
 func (m *machine) addGarbage() {
 	if m.uploads() {
 		m.discardSession()
@@ -353,7 +354,8 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 		m.addGarbage()
 	}
 	m.persist()
-	// Earlier uploads too: their removal may have been dropped when the transfer was queued.
+	// Remove earlier uploads too, because their removal may have been dropped when the transfer was
+	// queued.
 	for _, up := range m.Garbage {
 		m.do(Remove{Upload: up})
 	}
@@ -386,10 +388,12 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
-		// A retry must not take a file that was left in place for somebody else's, and skip it.
+		// A retry must not mistake a file that this upload wrote in place for a foreign file, and
+		// skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// A retry would believe what the server says about this session, perhaps that it is complete.
+		// A retry would trust the server's report on this session, which might claim that the
+		// upload is complete.
 		return m.Session.Protocol == remote.ProtocolS3
 	}
 	return m.canContinue()
@@ -398,7 +402,7 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 // canContinue reports whether bytes were moved that need not be moved again.
 func (m *machine) canContinue() bool {
 	if m.uploads() {
-		// A presigned upload was begun by the user, and cannot be begun again.
+		// The user started a presigned upload, so godwit cannot start it again.
 		return m.Session.Protocol == remote.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0

@@ -2,8 +2,8 @@ package transfer
 
 import "godwit/transfer/request"
 
-// announce sends the notifications of the end, or of the wait for attention. Those of the end are
-// repeated until they are recorded.
+// announce sends the notifications that the transfer has ended or needs attention. Notifications of
+// the end are repeated until they are recorded.
 func (m *machine) announce() {
 	if len(m.Spec.Notifications) > 0 {
 		m.Announcing = true

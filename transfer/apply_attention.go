@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Pauses without a network and for attention, which can end without a user.
+// Pauses that can end without a user: waiting for a network, and waiting for attention.
 
 // Limits for the waits of a paused transfer.
 const (
@@ -18,8 +18,8 @@ const (
 	maxResolveWait = time.Hour
 )
 
-// backoffBetween returns a delay that starts at first and doubles with each try up to most, less a
-// jitter of up to a quarter.
+// backoffBetween returns a delay that starts at first and doubles with each attempt up to most,
+// minus a jitter of up to a quarter.
 func backoffBetween(first, most time.Duration, tries int, random float64) time.Duration {
 	wait := first
 	for ; tries > 1 && wait < most; tries-- {
@@ -29,8 +29,8 @@ func backoffBetween(first, most time.Duration, tries int, random float64) time.D
 	return max(wait-time.Duration(random*float64(wait/4)), first)
 }
 
-// offline pauses the transfer until there is a network. That does not count as a failure of a
-// server.
+// offline pauses the transfer until a network is available. The outage does not count as a failure
+// of a server.
 func (m *machine) offline(err *errcode.Error) {
 	m.Err = err
 	m.Outages++
@@ -54,7 +54,7 @@ func (m *machine) askForAttention(err *errcode.Error) {
 	m.addPause(PauseRecoverableError)
 	m.NotBefore = m.c.Now
 	if m.Resolves > 0 {
-		// The last answer of the resolver did not help: wait before it is asked again.
+		// The resolver's last response did not help, so wait before asking again.
 		m.NotBefore = m.c.Now.Add(backoffBetween(minResolveWait, maxResolveWait, m.Resolves, m.c.Random))
 	}
 	m.pause()
@@ -80,8 +80,8 @@ func (m *machine) onWoken() {
 	}
 }
 
-// handleAttention fails a transfer whose deadline has passed, or asks its resolver when it is
-// time.
+// handleAttention fails a transfer whose deadline has passed, or calls its resolver if a call is
+// due.
 func (m *machine) handleAttention() {
 	switch {
 	case !m.c.Now.Before(m.AttentionDeadline):
@@ -101,7 +101,7 @@ func (m *machine) expire() {
 	m.end(PhaseFailed, why)
 }
 
-// onResolved continues with the resolver's answer, or asks again later.
+// onResolved resumes with the resolver's response, or schedules another call.
 func (m *machine) onResolved(ev Resolved) {
 	if !m.Resolving {
 		return
@@ -126,7 +126,7 @@ func (m *machine) onResolved(ev Resolved) {
 	m.unpause(PauseRecoverableError)
 }
 
-// unpause removes reasons, and queues the transfer if there is none left.
+// unpause removes pause reasons, and queues the transfer if no reason is left.
 func (m *machine) unpause(reasons ...PauseReason) {
 	m.Pauses = slices.DeleteFunc(slices.Clone(m.Pauses), func(r PauseReason) bool { return slices.Contains(reasons, r) })
 	if len(m.Pauses) == 0 {
@@ -136,12 +136,13 @@ func (m *machine) unpause(reasons ...PauseReason) {
 	}
 }
 
-// resolvable reports whether there is a resolver, and the transfer only waits for what it finds.
+// resolvable reports whether the transfer has a resolver and waits only for the resolver's
+// response.
 func (s *State) resolvable() bool {
 	return s.Spec.Resolver.URL != "" && !slices.Contains(s.Pauses, PauseApplication) && !s.held()
 }
 
-// WakeAt returns when a paused transfer has something to do, zero for never.
+// WakeAt returns the time of a paused transfer's next step, or zero if there is none.
 func (s *State) WakeAt() time.Time {
 	switch {
 	case s.Phase != PhasePaused:

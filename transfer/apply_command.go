@@ -44,7 +44,7 @@ func (m *machine) onPause(ev Pause) *errcode.Error {
 	return nil
 }
 
-// hold pauses a transfer that nobody works on, unless a user has paused it.
+// hold pauses a transfer that no client works on, unless a user has paused it.
 func (m *machine) hold() {
 	if slices.Contains(m.Pauses, PauseApplication) {
 		return
@@ -56,13 +56,13 @@ func (m *machine) hold() {
 	}
 }
 
-// held reports whether the transfer is paused because nobody works on it.
+// held reports whether the transfer is paused because no client works on it.
 func (s *State) held() bool {
 	return s.WaitReason == "" && slices.Contains(s.Pauses, PauseSystemPolicy)
 }
 
-// HasLeftovers reports whether a transfer that has ended may still have something at its destination
-// that must be removed with it.
+// HasLeftovers reports whether an ended transfer may still have data at its destination that must
+// be removed together with the transfer.
 func (s *State) HasLeftovers() bool {
 	return len(s.Garbage) > 0 || s.Phase != PhaseCompleted && (s.MaybeBegun || s.Gen.Upload != UploadRef{} || s.Session.URL != "")
 }
@@ -98,7 +98,7 @@ func (m *machine) onResume() *errcode.Error {
 	if !slices.Contains(m.Pauses, PauseApplication) && !m.held() {
 		m.Spec.Start = time.Time{} // whoever resumes what nobody has paused wants it to run
 	}
-	// The user may know that there is a network again.
+	// The user may know that the network is back.
 	m.unpause(PauseApplication, PauseRecoverableError, PauseNoNetwork, PauseSystemPolicy)
 	return nil
 }
@@ -106,7 +106,7 @@ func (m *machine) onResume() *errcode.Error {
 func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	switch m.Phase {
 	case PhaseCompleting:
-		// The result may be published already: the transfer is canceled only if publishing has
+		// The result may already be published, so the transfer is canceled only if publishing has
 		// certainly failed.
 		if !m.CancelWanted {
 			m.CancelWanted, m.CanceledBy, m.CancelReason = true, ev.By, ev.Reason

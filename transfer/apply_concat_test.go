@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// inParts returns an upload that is sent in parts, which the server then puts together.
+// inParts returns an upload that is sent in parts, which the server then concatenates.
 func inParts() State {
 	spec := request.Spec{Direction: request.Upload, Source: "file:///a", Destination: "http://h/files/", Retries: 5}
 	spec.Outgoing.Protocol = remote.ProtocolTus
@@ -20,7 +20,7 @@ func inParts() State {
 	}
 }
 
-// Such an upload has no session: the recorded parts are what is known.
+// An upload in separate parts has no session, so only the record knows which parts were sent.
 func TestPartsOfTheirOwnAreSentWithoutAsking(t *testing.T) {
 	s := inParts()
 	opened := s.Session
@@ -36,7 +36,7 @@ func TestPartsOfTheirOwnAreSentWithoutAsking(t *testing.T) {
 	}
 }
 
-// If the outcome of putting parts together is unknown, the next attempt sets MaybeDuplicate.
+// If the outcome of the concatenation is unknown, the next attempt sets MaybeDuplicate.
 func TestPartsMayBePutTogetherTwice(t *testing.T) {
 	for _, unknown := range []bool{false, true} {
 		s, _, err := Apply(inParts(), SendFailed{Err: errcode.Errorf(errcode.Reset, "cut"), Unknown: unknown}, Context{Now: time.Unix(1, 0)})
@@ -44,7 +44,7 @@ func TestPartsMayBePutTogetherTwice(t *testing.T) {
 			t.Errorf("unknown %v: %v %+v %v", unknown, s.MaybeDuplicate, s.Session, err)
 		}
 	}
-	// The same after an interruption when all parts were sent.
+	// The same applies to an interruption after all parts were sent.
 	for _, ev := range []Event{Recovered{}, Revoked{}, Pause{}} {
 		for size := range int64(2) {
 			s := inParts()

@@ -20,8 +20,8 @@ func (s *State) AwaitsSource() bool {
 	return s.Spec.BetweenServers() && !s.Gen.Resumable && s.Gen.SpoolPin == request.Pin{}
 }
 
-// prepareSource opens the source of a copy. A file server is asked about the destination first, so
-// that a wrong login or an existing file costs no download.
+// prepareSource opens the source of a copy. A destination on a file server is checked first, so
+// that a wrong login or an existing file does not waste a download.
 func (m *machine) prepareSource() {
 	switch s := &m.Session; {
 	case !locator.SchemeOf(m.Spec.Destination).ServesFiles(), s.URL != "", s.Exposed:
@@ -33,7 +33,7 @@ func (m *machine) prepareSource() {
 	}
 }
 
-// openSource requests the source from its first byte on; with whole, without a range.
+// openSource requests the source from its first byte. If whole is true, the request has no range.
 func (m *machine) openSource(whole bool) {
 	whole = whole || m.Spec.MayGrow(m.Spec.Source) || m.fallback(FallbackWhole) != nil
 	m.addAttempt(Attempt{Time: m.c.Now, URL: locator.RedactURL(m.Spec.Source), Node: m.c.Node, Whole: whole})
@@ -118,7 +118,8 @@ func (m *machine) sendSource(size int64) {
 // onSourceLost handles a source that does not deliver the recorded version. The last bytes were
 // withheld, so the destination has completed nothing.
 func (m *machine) onSourceLost(err *errcode.Error) {
-	// Without a date, a new tag is a new version the first time, and then a sign of unstable tags.
+	// Without a date, the first new tag counts as a new version; further new tags indicate unstable
+	// tags.
 	newTag := err.Code == errcode.OtherCopy && m.Gen.Validator.LastModified == ""
 	switch {
 	case err.Code == errcode.Mismatch:
@@ -147,7 +148,7 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	m.removeAll(left)
 }
 
-// mayStartOver reports whether other content can replace what was sent without leaving any of it.
+// mayStartOver reports whether different content can completely replace the bytes already sent.
 func (m *machine) mayStartOver() bool {
 	s, o := &m.Session, &m.Spec.Outgoing
 	switch {

@@ -19,12 +19,12 @@ const (
 	// FallbackWhole requests the whole content with one plain request, because requests for ranges
 	// fail.
 	FallbackWhole FallbackKind = "WHOLE"
-	// FallbackConnections uses only the connections that work, because the server refused another
-	// one.
+	// FallbackConnections uses only the working connections, because the server refused an
+	// additional connection.
 	FallbackConnections FallbackKind = "CONNECTIONS"
 	// FallbackDownload moves the content through the node, because the server does not copy it.
 	FallbackDownload FallbackKind = "DOWNLOAD"
-	// FallbackDropped uses the other sources, because this one has the wrong content.
+	// FallbackDropped uses the other sources, because this source has the wrong content.
 	FallbackDropped FallbackKind = "DROPPED"
 )
 
@@ -56,8 +56,8 @@ func (f Fallback) String() string {
 	return "the transfer continues with its open connections, because the server refused more: " + f.Reason
 }
 
-// maxResumeFailures is how many answers in a row may not fit the stored bytes before these are
-// dropped. Another server behind the same name may send a fitting one.
+// maxResumeFailures is how many consecutive responses may fail to match the stored bytes before the
+// bytes are dropped. Another server behind the same name may send a matching response.
 const maxResumeFailures = 2
 
 // fallback returns the fallback of a kind at the source in use, nil for none.
@@ -69,8 +69,8 @@ func (s *State) fallback(kind FallbackKind) *Fallback {
 	return &s.Fallbacks[i]
 }
 
-// SourceScheme returns the scheme of the server that delivers the content: that of the source in use,
-// or of the FTP server to which the source redirects.
+// SourceScheme returns the scheme of the server that delivers the content: either the source in
+// use, or the FTP server to which that source redirects.
 func (s *State) SourceScheme() locator.Scheme {
 	if v := s.Gen.Validator; v.FromFileServer() {
 		return locator.SchemeOf(v.Resource)
@@ -104,7 +104,7 @@ func (m *machine) fewerConnections(ev FetchFailed) {
 }
 
 // asksWhole reports whether the next request has no range. Some servers fail only for ranges, so
-// every other retry is without one.
+// every other retry omits the range.
 func (m *machine) asksWhole() bool {
 	if m.wantOffset() > 0 {
 		return false
@@ -118,8 +118,8 @@ func (m *machine) askedWhole() bool {
 	return last >= 0 && m.History[last].Whole || m.Spec.Method != "" && m.Spec.Method != http.MethodGet
 }
 
-// LoginRefused returns the time of the last request whose login the server refused, or zero. It is
-// also zero while that request is only repeated without a range.
+// LoginRefused returns the time of the last request whose login the server refused, or zero. It
+// also returns zero while that request is merely being repeated without a range.
 func (s *State) LoginRefused() time.Time {
 	for i, a := range slices.Backward(s.History) {
 		if a.Err == nil || a.Err.Code != errcode.Login && a.Err.Status != http.StatusUnauthorized {
@@ -133,8 +133,8 @@ func (s *State) LoginRefused() time.Time {
 	return time.Time{}
 }
 
-// partRefused reports whether a request failed that may succeed without a range. Stored bytes are
-// not dropped before the source has answered.
+// partRefused reports whether a failed request may succeed without a range. Stored bytes are kept
+// until the source has responded.
 func (m *machine) partRefused(err *errcode.Error) bool {
 	switch {
 	case m.askedWhole():
@@ -149,7 +149,8 @@ func (m *machine) partRefused(err *errcode.Error) bool {
 	return true
 }
 
-// refusesParts reports whether a server answered a request for a range with something else.
+// refusesParts reports whether a server responded to a range request with something other than the
+// range.
 func refusesParts(err *errcode.Error) bool {
 	return err.Status != 0 || err.Code == errcode.RangeIgnored || err.Code == errcode.Range || err.Code == errcode.OtherCopy
 }
@@ -167,8 +168,8 @@ func (m *machine) hasFailedTooOften() bool {
 	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.movedBytes() <= m.HighWater
 }
 
-// answeredWhole decides from the answer to a plain request whether the source supports ranges: not
-// if it has refused one.
+// answeredWhole decides from the response to a plain request whether the source supports ranges. A
+// source that has refused a range does not.
 func (m *machine) answeredWhole(ev *Opened) {
 	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.SourceURL())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {

@@ -45,8 +45,8 @@ func (m *machine) verified(ev Digested) {
 	m.publish()
 }
 
-// mismatched handles content with a wrong checksum. Its source is dropped, unless the bytes may come
-// from different versions: then the transfer starts again.
+// mismatched handles content with a wrong checksum. If the bytes may come from different versions,
+// the transfer restarts; otherwise the source is dropped.
 func (m *machine) mismatched(err *errcode.Error) {
 	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= maxChanges {
 		if m.Gen.Source != sourceReplaced {
@@ -71,8 +71,8 @@ func (m *machine) publish() {
 	m.complete(m.Gen.Found && len(m.Digests()) == 0)
 }
 
-// complete publishes the object. With check, its parts are verified first: parts of another owner,
-// or of a publication that was interrupted.
+// complete publishes the object. If check is true, the parts are verified first, which is needed
+// after a change of owner or an interrupted publication.
 func (m *machine) complete(check bool) {
 	m.do(m.completion(check))
 }
@@ -114,8 +114,8 @@ func (m *machine) onRemoved(ev Removed) {
 	}
 }
 
-// onRemoveFailed retries the removal later, or at the end of an upload that continues. After
-// removeTimeout a server is not asked again: it will remove the upload by itself.
+// onRemoveFailed retries the removal later; a running upload retries it when the upload ends. After
+// removeTimeout the removal is abandoned, and left to the server.
 func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	switch {
 	case m.uploads() && !m.Phase.Terminal():
@@ -143,8 +143,8 @@ func (m *machine) onOpenFailed(ev OpenFailed) {
 	}
 }
 
-// onFetchFailed handles the failure of a connection. If it was the last one, the next request for
-// the first missing byte shows whether the stored bytes are still valid.
+// onFetchFailed handles the failure of a connection. If no connection is left, the next request,
+// for the first missing byte, shows whether the stored bytes are still valid.
 func (m *machine) onFetchFailed(ev FetchFailed) {
 	if !m.running() {
 		return
@@ -162,13 +162,13 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	}
 }
 
-// mayRetryRefusal reports whether to retry after a refusal in the middle of the content: there is
-// no mirror, and the status is not one that pauses the transfer.
+// mayRetryRefusal reports whether to retry after a refusal in the middle of the content. That
+// requires that there is no mirror and that the status does not pause the transfer.
 func (m *machine) mayRetryRefusal(err *errcode.Error) bool {
 	return m.Spec.Retries > 0 && m.usableSources() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
 }
 
-// onSourceFailed handles a failed request when no other one is running.
+// onSourceFailed handles a failed request when no other request is running.
 func (m *machine) onSourceFailed(err *errcode.Error) {
 	switch err.Code.Class() {
 	case errcode.Restart:
@@ -226,15 +226,15 @@ func (m *machine) requeue(err *errcode.Error) {
 	m.queue(m.c.Now.Add(delay))
 }
 
-// retriesExhausted counts a failure, and reports whether there were more in a row without progress
-// than the budget allows.
+// retriesExhausted counts a failure, and reports whether the consecutive failures without progress
+// exceed the budget.
 func (m *machine) retriesExhausted(budget int) bool {
 	m.noteProgress()
 	m.Failures++
 	return m.Failures > budget
 }
 
-// noteProgress counts failures anew once more bytes were moved than ever before.
+// noteProgress resets the failure count once more bytes have been moved than ever before.
 func (m *machine) noteProgress() {
 	if done := m.movedBytes(); done > m.HighWater {
 		m.HighWater, m.Failures, m.Outages = done, 0, 0
@@ -293,8 +293,8 @@ func (m *machine) onStoreFailed(ev StoreFailed) {
 	}
 }
 
-// waitForStore retries until the store answers and has room. That does not count as a failure of
-// the source, which stays the same.
+// waitForStore retries until the store responds and has free space. The wait does not count as a
+// failure of the source, and does not switch sources.
 func (m *machine) waitForStore(err *errcode.Error) {
 	m.noteProgress()
 	m.Outages++
@@ -311,8 +311,8 @@ func (m *machine) storeBackoff() time.Duration {
 	return min(Backoff(m.Outages, m.c.Random), maxStoreBackoff)
 }
 
-// retrySearch searches again later for an upload that may exist. If the store says that its name
-// is invalid, there is none.
+// retrySearch schedules another search for an upload that may exist. If the store reports that the
+// name is invalid, no such upload exists.
 func (m *machine) retrySearch(err *errcode.Error) {
 	switch {
 	case !m.MaybeBegun:
@@ -324,7 +324,8 @@ func (m *machine) retrySearch(err *errcode.Error) {
 	}
 }
 
-// completeLater repeats Complete. Its outcome is unknown, so the transfer cannot do anything else.
+// completeLater repeats Complete. The outcome of the last attempt is unknown, so the transfer
+// cannot do anything else.
 func (m *machine) completeLater(err *errcode.Error) {
 	m.Err = err
 	m.Outages++

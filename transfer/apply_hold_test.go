@@ -30,7 +30,8 @@ func TestRecoveredAndHeld(t *testing.T) {
 	}
 }
 
-// A command that leaves holds its transfer, for whoever still works on it to resume.
+// An exiting command pauses its transfer; another command that still works on the transfer may
+// resume it.
 func TestPauseUnattended(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	tomorrow := now.Add(24 * time.Hour)

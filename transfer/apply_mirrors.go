@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Which of a download's sources is used: the first URL, or one of its mirrors.
+// The choice among the sources of a download: the first URL and its mirrors.
 
 func (m *machine) sourceCount() int { return 1 + len(m.Spec.Mirrors) }
 
@@ -31,7 +31,7 @@ func (m *machine) usableSources() int {
 	return n
 }
 
-// followingSource returns the next source that is not dropped; after the last one comes the first.
+// followingSource returns the next source that is not dropped, wrapping around after the last.
 func (m *machine) followingSource() int {
 	for step := 1; step < m.sourceCount(); step++ {
 		if next := (m.SourceIndex + step) % m.sourceCount(); !m.dropped(next) {
@@ -61,8 +61,8 @@ func (m *machine) retrySources(err *errcode.Error) {
 	m.retryLater(err, m.Spec.Retries)
 }
 
-// dropSource stops using the source, because its content has the wrong size or checksum. With
-// discard, the stored bytes are its content. The transfer fails if no other source is left.
+// dropSource stops using the source, because its content has the wrong size or checksum. Discard
+// means that the stored bytes came from this source. The transfer fails if no other source is left.
 func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	if m.usableSources() == 1 && !m.dropped(m.SourceIndex) {
 		m.end(PhaseFailed, err)
@@ -77,9 +77,9 @@ func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	m.switchSource(err)
 }
 
-// leavesFirstSource reports whether to start again from a mirror whose response cannot be joined to
-// the stored bytes, because their source is not likely to deliver the rest. A checksum must vouch for
-// the mirror.
+// leavesFirstSource reports whether to restart from a mirror whose response cannot be joined to the
+// stored bytes, because the source of those bytes is unlikely to deliver the rest. It requires a
+// checksum that verifies the mirror's content.
 func (m *machine) leavesFirstSource() bool {
 	return m.Spec.HasChecksum() && m.firstSourceLost()
 }

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// fetchFrom runs a download of 10 bytes from sources that behave as their names say, and returns the
-// sources that were asked.
+// fetchFrom runs a download of 10 bytes from sources that behave according to their names, and
+// returns the sources that received requests.
 func fetchFrom(t *testing.T, s *State, sources []string) (asked []int) {
 	t.Helper()
 	now := time.Unix(1e9, 0)
@@ -92,7 +92,8 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 	}
 }
 
-// halfFrom returns a download that has its first part from the first source, and asks the mirror.
+// halfFrom returns a download that has its first part from the first source and is requesting the
+// rest from the mirror.
 func halfFrom(validator content.Validator) *State {
 	s := &State{
 		Phase: PhaseRunning, SourceIndex: 1, Traits: Traits{Limits: parts.Limits{MinPart: 1, MaxPart: 1 << 30, MaxParts: 100}, ReadBack: true},

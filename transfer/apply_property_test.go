@@ -59,8 +59,8 @@ func newSimulation(t *rapid.T) *simulation {
 	return w
 }
 
-// Whatever fails and whenever the owner crashes, a transfer ends or waits for its user, publishes
-// only complete content of one version, and leaves nothing behind.
+// Under any failures and owner crashes, a transfer ends or waits for its user, publishes only
+// complete content of one version, and leaves nothing behind.
 func TestRandomDownloads(t *testing.T) {
 	// The default number of checks misses errors that occur once in a thousand runs.
 	for range 60 {

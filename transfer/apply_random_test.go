@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestRandomAccess: sources without ranges and uploads are refused.
+// TestRandomAccess checks that random access is refused for uploads and for sources without ranges.
 func TestRandomAccess(t *testing.T) {
 	strong := content.Validator{ETag: `"a"`}
 	for name, tc := range map[string]struct {

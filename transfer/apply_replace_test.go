@@ -30,7 +30,7 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 		"a renewed link": {func(s *request.Spec) { s.Source = "http://a/f.iso?sig=new" }, true},
 		"another host":   {func(s *request.Spec) { s.Source = "http://b/pub/f.iso" }, true},
 		"another token":  {func(s *request.Spec) { s.Headers = []remote.Header{{Name: "Authorization", Value: "new"}} }, true},
-		// Servers make entity tags from time and length, which two files can share.
+		// Servers derive entity tags from time and length, which two files can share.
 		"another name":                 {func(s *request.Spec) { s.Source = "http://a/g.iso" }, false},
 		"another name with a checksum": {func(s *request.Spec) { s.Source, s.SHA256 = "http://a/g.iso", "00" }, true},
 		"another request":              {func(s *request.Spec) { s.Method, s.Body = "POST", []byte("q") }, false},
@@ -49,8 +49,8 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 	}
 }
 
-// The token of a result tells by which request it was made. Stored bytes keep theirs; content that
-// only the new request has returned gets the new one.
+// The token of a result identifies the request that produced it. Stored bytes keep their token;
+// content that only the new request has returned gets the new token.
 func TestReplaceNamesItsOwnContent(t *testing.T) {
 	s := stoppedDownload()
 	s.Nonce = "old"

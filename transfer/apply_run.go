@@ -45,7 +45,7 @@ func (m *machine) onRecovered(ev Recovered) {
 	}
 }
 
-// interrupted fails an upload that was interrupted while its request must not be repeated.
+// interrupted fails an interrupted upload whose request must not be repeated.
 func (m *machine) interrupted() bool {
 	if !m.uploads() || !m.running() {
 		return false
@@ -180,7 +180,7 @@ func (m *machine) checkRandomAccess(ev *Opened) *errcode.Error {
 	return nil
 }
 
-// onSameContent continues with an answer that fits the stored bytes.
+// onSameContent resumes with a response that matches the stored bytes.
 func (m *machine) onSameContent(ev Opened) {
 	switch {
 	case ev.Offset == m.wantOffset() && m.provesVersion(ev):
@@ -197,14 +197,14 @@ func (m *machine) onSameContent(ev Opened) {
 	case !m.askedWhole() && !m.hasFailedTooOften():
 		m.retryLater(errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file"), m.Spec.Retries)
 	default:
-		// The answer starts at byte 0.
+		// The response starts at byte 0.
 		m.dropGeneration()
 		ev.Ranges = false
 		m.newGeneration(ev)
 	}
 }
 
-// onOtherContent handles an answer whose validator or size differs from that of the stored bytes.
+// onOtherContent handles a response whose validator or size differs from that of the stored bytes.
 func (m *machine) onOtherContent(ev Opened) {
 	replaced := m.Gen.Source == sourceReplaced
 	mirror := !replaced && m.SourceIndex != m.Gen.Source
@@ -213,8 +213,8 @@ func (m *machine) onOtherContent(ev Opened) {
 		m.Gen.HashedBytes <= ev.Offset && ev.Validator.Encoding == m.Gen.Validator.Encoding
 	switch {
 	case joins && (mirror || replaced || otherCopy):
-		// Sources can have different validators for the same content; the declared digest will be
-		// checked, unless it already covers bytes that would be fetched again.
+		// Sources can have different validators for the same content. Joining is safe because the
+		// declared digest will be checked, provided that no hashed bytes are fetched again.
 		m.Gen.Validator, m.Gen.Source, m.Gen.Mixed = ev.Validator, m.SourceIndex, true
 		m.fetchOrBegin()
 	case mirror && !m.leavesFirstSource():
@@ -237,11 +237,10 @@ func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 	}
 }
 
-// onChanged starts again because the content has changed. The answer is used if it starts at byte
-// 0.
+// onChanged restarts because the content has changed. The response is used if it starts at byte 0.
 func (m *machine) onChanged(ev *Opened) {
 	if m.Gen.Source != sourceReplaced {
-		// Another URL may have other content.
+		// A different URL may have different content.
 		m.Changes++
 	}
 	if m.Changes > maxChanges {
@@ -301,7 +300,8 @@ func (m *machine) newGeneration(ev Opened) {
 }
 
 // fitsInMemory reports whether to keep the content in memory until it is published, which costs
-// less than an upload. After a failure what arrives is stored: a bad connection needs each byte.
+// less than an upload. After a failure, bytes are stored as they arrive, because a bad connection
+// cannot afford to lose any.
 func (m *machine) fitsInMemory(ev *Opened) bool {
 	return ev.Entire && 0 < ev.Size && ev.Size <= m.Traits.MaxPut && m.Gen.Plan.Count() == 1 &&
 		m.Failures == 0 && !m.MaybeBegun && !m.Spec.RandomAccess
@@ -317,7 +317,7 @@ func (m *machine) fetchOrBegin() {
 
 func (m *machine) onBegun(ev Begun) {
 	if !m.Phase.Terminal() && (!m.hasPlan() || m.Gen.Upload != (UploadRef{})) {
-		// It is not needed any more. The next Begin finds it again.
+		// The upload is no longer needed. The next Begin finds it again.
 		return
 	}
 	m.MaybeBegun = false
@@ -329,7 +329,7 @@ func (m *machine) onBegun(ev Begun) {
 		m.effects = append([]Effect{Persist{}}, m.effects...)
 		return
 	case !m.running():
-		// The next run uses it.
+		// The next run uses the upload.
 		m.Gen.Upload = ev.Upload
 		m.persist()
 		return
@@ -402,7 +402,7 @@ func (m *machine) onPartStored(ev PartStored) {
 	}
 }
 
-// onPartGrown adds bytes of an incomplete part. They are only kept after a crash if the upload is
+// onPartGrown adds bytes of an incomplete part. These bytes survive a crash only if the upload is
 // recorded.
 func (m *machine) onPartGrown(ev PartGrown) {
 	if !m.running() || !m.Gen.Ledger.AddBeginning(ev.Part) {
@@ -416,8 +416,8 @@ func (m *machine) onPartGrown(ev PartGrown) {
 	}
 }
 
-// checkpointDue reports whether progress must be recorded. The state of a digest is only in the
-// record, so it must not fall far behind.
+// checkpointDue reports whether progress must be recorded. The state of a digest is stored only in
+// the record, so the record must not fall far behind.
 func (m *machine) checkpointDue() bool {
 	if m.c.Now.Sub(m.Persisted) >= m.Traits.Checkpoint {
 		return true

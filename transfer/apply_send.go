@@ -11,17 +11,18 @@ import (
 	"godwit/transfer/request"
 )
 
-// Uploads have a session in place of a generation. The server is asked what it has before anything
-// is sent again. If it cannot be asked, a request is only repeated if that is safe.
+// Uploads have a session in place of a generation. Before anything is sent again, the server is
+// asked which bytes it has. If the server cannot be asked, a request is repeated only if that is
+// safe.
 
 const (
 	// maxSessionsLost is how often the server may lose the session before the upload fails.
 	maxSessionsLost = 3
-	// sendCheckpoint is the shortest time between two records of progress. If the server can be
-	// asked, a lost record only costs reading the source again.
+	// sendCheckpoint is the minimum time between two writes of progress. If the server can be
+	// queried, losing unrecorded progress only means reading the source again.
 	sendCheckpoint = 2 * time.Second
-	// maxUnrecorded is the limit for unrecorded bytes if the server cannot be asked. A crash costs
-	// these and the bytes in flight.
+	// maxUnrecorded is the limit for unrecorded bytes if the server cannot be queried. A crash
+	// loses these bytes and the bytes in flight.
 	maxUnrecorded = 32 << 20
 	// removeTimeout is how long the removal of an ended upload is retried.
 	removeTimeout = time.Hour
@@ -68,8 +69,8 @@ func (m *machine) sendNext() {
 	}
 }
 
-// noteExposure records that the last attempt of an upload in place, whose outcome is not known, may
-// have written the destination. The server is then asked before anything is sent again.
+// noteExposure records that an in-place upload may have written the destination, because the
+// outcome of its last attempt is unknown. The server is then queried before anything is sent again.
 func (m *machine) noteExposure() {
 	if s := &m.Session; m.Spec.Outgoing.InPlace && s.Sent {
 		s.Exposed, s.Sent = true, false
@@ -81,9 +82,9 @@ func (m *machine) choose(p remote.Protocol, reason string) {
 	m.Session = remote.Session{Protocol: p, Reason: reason}
 }
 
-// send sends the bytes that the server does not have. A request with all content is recorded
-// before it starts, because the server cannot be asked about it later. So is an upload in place,
-// because the server may take its file away.
+// send sends the bytes that the server does not have. A request with the whole content is recorded
+// before it starts, because the server cannot be queried about it later. An in-place upload is also
+// recorded first, because the server may move its file away.
 func (m *machine) send(from int64) {
 	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
 		if m.inDoubt() {
@@ -100,7 +101,7 @@ func (m *machine) send(from int64) {
 	m.do(Send{From: from})
 }
 
-// inDoubt reports whether a request may have been carried out and must not be repeated.
+// inDoubt reports whether a request may have been executed and must not be repeated.
 func (m *machine) inDoubt() bool { return m.Session.Sent && !m.repeatable() }
 
 func (m *machine) maybeDuplicate(cause *errcode.Error) *errcode.Error {
@@ -119,8 +120,9 @@ func (m *machine) onProbed(ev Probed) {
 	}
 }
 
-// onContentDigested compares the content with the declared digest before anything is sent.
-// A server may deliver other bytes the next time, so a copy also records their CRC.
+// onContentDigested compares the content with the declared digest before anything is sent. A copy
+// also records the CRC of the content, because the source may deliver different bytes on the next
+// read.
 func (m *machine) onContentDigested(ev Digested) {
 	if err := m.compare(ev); err != nil {
 		m.end(PhaseFailed, err)
@@ -149,7 +151,7 @@ func (m *machine) onSessionOpened(ev SessionOpened) {
 	m.send(m.Session.Offset)
 }
 
-// onSessionFound continues after the bytes that the server has.
+// onSessionFound resumes after the bytes that the server has.
 func (m *machine) onSessionFound(ev SessionFound) {
 	if !m.running() {
 		return
@@ -172,8 +174,8 @@ func (m *machine) onSessionFound(ev SessionFound) {
 	}
 }
 
-// closedOnServer reports whether a file server has the whole content. If the file disappears from
-// then on, the server may have processed it.
+// closedOnServer reports whether a file server has the whole content. If the file disappears after
+// that, the server may have processed it.
 func (m *machine) closedOnServer() bool {
 	s := &m.Session
 	return s.Protocol.WritesFiles() && s.Offset > 0 && s.Offset == m.Spec.ContentSize()
@@ -267,15 +269,15 @@ func (m *machine) onSendFailed(ev SendFailed) {
 	}
 }
 
-// noteUnknownCompletion records that a complete set of parts may have been put together: the
-// request will be repeated.
+// noteUnknownCompletion records that the server may already have concatenated a complete set of
+// parts. The request will be repeated.
 func (m *machine) noteUnknownCompletion() {
 	if m.running() && m.Session.Concatenate && m.Session.Bytes() == m.Spec.ContentSize() {
 		m.MaybeDuplicate = true
 	}
 }
 
-// askAgain asks the server at once which bytes it has, because its answer was unexpected.
+// askAgain immediately asks the server which bytes it has, because its response was unexpected.
 func (m *machine) askAgain(err *errcode.Error) {
 	if m.retriesExhausted(m.Spec.Retries) {
 		m.end(PhaseFailed, err)
@@ -317,8 +319,8 @@ func (m *machine) sendAgain(err *errcode.Error) {
 	}
 }
 
-// dropSession resets the session, except for its protocol, Sent and Exposed, and returns what must
-// be removed on the server.
+// dropSession resets the session, except for its protocol, Sent and Exposed, and returns the
+// uploads that must be removed on the server.
 func (m *machine) dropSession() []UploadRef {
 	if m.Session.Bytes() > 0 {
 		m.Restarts++
@@ -330,7 +332,8 @@ func (m *machine) dropSession() []UploadRef {
 	return left
 }
 
-// discardSession marks everything on the server for removal, once that is recorded.
+// discardSession marks everything on the server for removal, which happens after the mark is
+// recorded.
 func (m *machine) discardSession() { m.releaseSession(m.Spec.Outgoing.Presigned.AbortURL) }
 
 func (m *machine) releaseSession(abort string) (left []UploadRef) {
@@ -343,9 +346,9 @@ func (m *machine) releaseSession(abort string) (left []UploadRef) {
 	return left
 }
 
-// redirectSending continues at another URL. The session is dropped if the new URL has another
-// origin, because the URL of the session has the same origin as that of the upload, or, for
-// ranges and temporary files, another path.
+// redirectSending resumes at a new URL. The session is dropped if the origin changes, because a
+// session URL has the origin of its upload. For ranges and temporary files, the session is also
+// dropped if the path changes.
 func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := locator.OriginOf(url) != locator.OriginOf(m.Spec.Destination)
@@ -384,11 +387,11 @@ func (m *machine) checkSending(url *string, headers *[]remote.Header) *errcode.E
 	return request.CheckUploadHeaders(*headers, len(m.Spec.Outgoing.Form.Parts) > 0)
 }
 
-// repeatable reports whether a request may be repeated that may have been carried out.
+// repeatable reports whether a request that may have been executed can be repeated.
 func (s *State) repeatable() bool { return s.isSafeToRepeat() || s.Spec.Outgoing.RepeatUnsafe }
 
-// isSafeToRepeat reports whether the server recognizes a repeated request, or repetition does not
-// matter.
+// isSafeToRepeat reports whether the server recognizes a repeated request, or the repetition is
+// harmless.
 func (s *State) isSafeToRepeat() bool {
 	return s.Session.Protocol.Resumes() || s.Spec.Outgoing.IdempotencyKey != "" || remote.Idempotent(s.Spec.Method)
 }

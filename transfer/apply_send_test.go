@@ -28,7 +28,7 @@ func newSFTPUpload(t *testing.T, inPlace bool) *sftpUpload {
 	return u
 }
 
-// expect applies events; the last one must have the effect.
+// expect applies events, and checks that the last event has the effect want.
 func (u *sftpUpload) expect(want Effect, events ...Event) {
 	u.t.Helper()
 	var effects []Effect

@@ -7,20 +7,20 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Inside one S3 server the server copies: a small object with one request, a large one part by part.
-// The generation is that of a download, but its parts have no checksums. If the server refuses, the
-// transfer starts again as an ordinary download.
+// When both ends are on one S3 server, the server copies the content: a small object with one
+// request, a large object part by part. The generation is the same as for a download, but its parts
+// have no checksums. If the server refuses, the transfer restarts as an ordinary download.
 
 const (
 	// serverSidePart is the default size of the parts that a server copies.
 	serverSidePart = 64 << 20
-	// maxServerSideOutages is how often in a row a server may fail to copy before the content is
-	// downloaded.
+	// maxServerSideOutages is how many consecutive server-side copies may fail before the content
+	// is downloaded instead.
 	maxServerSideOutages = 3
 )
 
-// WantsServerSide reports whether the next request only describes the source, so that the server can
-// copy the content.
+// WantsServerSide reports whether the next request fetches only the metadata of the source, so that
+// the server can copy the content.
 func (s *State) WantsServerSide() bool {
 	if s.Gen.Upload != (UploadRef{}) {
 		return s.Gen.ServerSide

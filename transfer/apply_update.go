@@ -66,8 +66,8 @@ func (m *machine) onUpdate(ev Update) *errcode.Error {
 	return nil
 }
 
-// headersFor returns the headers that a transfer keeps with a new URL, which is nil if the URL stays
-// the same. Credentials stay with the server that they were given for.
+// headersFor returns the headers that a transfer keeps with a new URL; url is nil if the URL does
+// not change. Credentials are kept only for the server that they were given for.
 func (m *machine) headersFor(url *string) []remote.Header {
 	old := m.Spec.Source
 	if m.uploads() {
@@ -94,8 +94,8 @@ func (m *machine) checkChange(url *string, headers *[]remote.Header, network *re
 	return m.checkSending(url, headers)
 }
 
-// onlyJoins reports whether only the completion group changes, which can also count ended
-// transfers.
+// onlyJoins reports whether the update changes only the completion group, which even an ended
+// transfer may join.
 func (u *Update) onlyJoins() bool {
 	return u.CompletionGroup != nil && !u.changesRequest() &&
 		u.Priority == nil && u.Cost == nil && u.RateLimit == nil && u.RateSchedule == "" && u.Start == nil && u.WhileAttached == nil && u.Group == nil
@@ -109,7 +109,8 @@ func (u *Update) changesHeaders() bool {
 	return u.Headers != nil || len(u.RemoveHeaders)+len(u.SetHeaders)+len(u.AppendHeaders) > 0
 }
 
-// headers returns the new headers. They are valid one by one, but can be too many together.
+// headers returns the new headers. Each header is already valid, but together they may exceed the
+// limit.
 func (u *Update) headers(now []remote.Header) ([]remote.Header, *errcode.Error) {
 	if !u.changesHeaders() {
 		return now, nil
@@ -125,11 +126,11 @@ func (u *Update) headers(now []remote.Header) ([]remote.Header, *errcode.Error) 
 	return remote.NormalizeHeaders(slices.Concat(kept, u.SetHeaders, u.AppendHeaders))
 }
 
-// sourceReplaced is the value of Generation.Source if the source that answered was replaced.
+// sourceReplaced is the value of Generation.Source if the source that responded was replaced.
 const sourceReplaced = -1
 
-// replaceSource continues from another URL. The stored bytes are kept until it has answered: if
-// validator and length are the same, the download continues.
+// replaceSource switches to a new URL. The stored bytes are kept until the new source responds, and
+// the download resumes if the validator and the length are the same.
 func (m *machine) replaceSource(url string) {
 	if m.uploads() {
 		m.redirectSending(url)
@@ -151,7 +152,7 @@ func (m *machine) sourcesReplaced() {
 	}
 }
 
-// onReplace continues with another spec for the same destination. An upload takes only the options
+// onReplace switches to a new spec for the same destination. An upload accepts only the options
 // that [request.Spec.WithOptionsOf] names.
 func (m *machine) onReplace(spec request.Spec, nonce string) *errcode.Error {
 	switch {
@@ -198,7 +199,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	}
 }
 
-// sameFile reports whether equal validators of two specs mean equal content. Many servers make
+// sameFile reports whether equal validators of two specs imply equal content. Many servers derive
 // validators from time and length, which can be the same for different files.
 func sameFile(a, b *request.Spec) bool {
 	return SameRequest(a, b) && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))

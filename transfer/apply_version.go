@@ -5,8 +5,8 @@ import (
 )
 
 // provesVersion reports whether a response that does not contradict the stored bytes may be joined
-// to them. A response from byte 0 on was requested without a validator, so it must bring its own.
-// A file server must report the size too, because the end of the file is checked there.
+// to them. A response that starts at byte 0 was requested without a validator, so it must include
+// one. A file server must also report the size, which is needed to check the end of the file.
 func (m *machine) provesVersion(ev Opened) bool {
 	switch {
 	case ev.Offset > 0:
@@ -17,10 +17,10 @@ func (m *machine) provesVersion(ev Opened) bool {
 	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
 }
 
-// allStored continues when the last part is stored. A file on an SFTP or FTP server can be rewritten
-// in place while several connections read it, and the connection that checks the end of the file
-// need not be the last to finish, unless the parts were read in order. A server that copies may ignore
-// the condition on the version.
+// allStored runs when the last part is stored, and checks the source again in two cases. A file on
+// an SFTP or FTP server can be rewritten in place while several connections read it; unless the
+// parts were read in order, the connection that checks the end of the file may not finish last. And
+// a server-side copy may ignore the condition on the version.
 func (m *machine) allStored(inOrder bool) {
 	if m.Gen.ServerSide || !inOrder && m.SourceScheme().ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
 		m.do(CheckSource{})
@@ -33,7 +33,8 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 	switch {
 	case !m.running():
 	case ev.Err == nil, ev.Err.Code == errcode.SourceMissing, ev.Err.Code == errcode.Status:
-		// A file that is gone or may not be opened again, as in a mailbox, has no other version.
+		// A file that is gone or cannot be opened again, as in a mailbox, cannot have a newer
+		// version.
 		m.finish()
 	default:
 		m.onSourceFailed(ev.Err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestFileIsCheckedAfterItsLastPart(t *testing.T) {
-	// lastPart stores the first of two parts, after the second one.
+	// lastPart stores the second of two parts, and then the first.
 	lastPart := func(source string, inOrder bool) (*State, []Effect) {
 		s := &State{
 			Phase: PhaseRunning, Spec: request.Spec{Source: source, Size: -1, Retries: 3},

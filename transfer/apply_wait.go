@@ -7,10 +7,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Pauses of a transfer that waits for a link, for its start time, or for something that the node
+// Pauses of a transfer that waits for a link, for its start time, or for a resource that the node
 // lacks.
 
-// Waits reports whether the transfer is paused until it may run, and then continues by itself.
+// Waits reports whether the transfer is paused and will resume automatically when it may run.
 func (s *State) Waits() bool { return s.Phase == PhasePaused && s.WaitReason != "" }
 
 // interruptible returns why a running transfer cannot be paused, or nil.
@@ -24,8 +24,8 @@ func (m *machine) interruptible() *errcode.Error {
 	return nil
 }
 
-// onMustWait pauses a queued or running transfer, unless it cannot be interrupted, and updates the
-// reason of one that waits already.
+// onMustWait pauses a queued or running transfer, unless it cannot be interrupted. If the transfer
+// is already waiting, onMustWait updates the reason.
 func (m *machine) onMustWait(ev MustWait) {
 	switch {
 	case m.Phase == PhaseQueued:

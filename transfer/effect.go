@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/parts"
 )
 
-// Effect is an output of Apply: something the caller must do. Effects are carried out in order;
-// those after a Persist wait until the record is written, and are dropped if another owner has
-// written it.
+// Effect is an output of Apply: an action that the caller must execute. Effects are executed in
+// order. Effects after a Persist wait until the record is written, and are dropped if another owner
+// has written it.
 type Effect interface{ effect() }
 
 // The effects.
@@ -40,15 +40,15 @@ type (
 	// Fetch fetches all missing parts, starting with the open body. Each part is reported by
 	// PartStored. Without an upload the content is kept in memory, for Complete.
 	Fetch struct{}
-	// Halt stops all running work and closes the body. None of it is reported any more. Pending
-	// requests and store calls are dropped too, except Remove.
+	// Halt stops all running work and closes the body. The stopped work reports no more events.
+	// Pending requests and store calls are dropped too, except Remove.
 	Halt struct{}
 	// Digest reads the object, or the content of an upload, and computes its digests. Answered by
 	// Digested, StoreFailed or, for an upload, SendFailed.
 	Digest struct{ Upload UploadRef }
-	// Complete publishes the object; with Check its parts are verified first. Answered by
-	// Published or StoreFailed. UploadLost says that content in memory is lost, and was not
-	// published before.
+	// Complete publishes the object; with Check its parts are verified first. The response is
+	// Published or StoreFailed. UploadLost means that content in memory was lost before it was
+	// published.
 	Complete struct {
 		Upload  UploadRef
 		Token   string
@@ -57,16 +57,16 @@ type (
 		Replace bool
 		Check   bool
 	}
-	// Remove aborts an object, or deletes an upload on the server: then Name is the protocol and
-	// ID the URL. Answered by Removed or RemoveFailed.
+	// Remove aborts an object, or deletes an upload on the server. For an upload on a server, Name
+	// is the protocol and ID is the URL. The response is Removed or RemoveFailed.
 	Remove struct{ Upload UploadRef }
 	// SpoolSource stores the body of the opened source at State.Spool. Answered by SourceSpooled,
 	// OpenFailed, BodyLost or StoreFailed.
 	SpoolSource struct{}
 	// Probe asks the server which protocol it supports. Answered by Probed or SendFailed.
 	Probe struct{}
-	// OpenSession creates a session for the upload. Answered by SessionOpened, by Probed if
-	// another protocol must be used, by Answered or SendFailed.
+	// OpenSession creates a session for the upload. The response is SessionOpened, Answered or
+	// SendFailed, or Probed if a different protocol must be used.
 	OpenSession struct{}
 	// FindSession asks the server which bytes it has. Answered by SessionFound, Answered or
 	// SendFailed.
@@ -80,11 +80,11 @@ type (
 	Release struct{}
 	// Announce creates tasks for the notifications. Answered by Announced.
 	Announce struct{}
-	// Resolve asks the resolver. Answered by Resolved.
+	// Resolve calls the resolver. The response is Resolved.
 	Resolve struct{}
 	// Delete deletes the record. It is the last effect of a transfer.
 	Delete struct{}
-	// After carries out an effect again after a delay.
+	// After executes an effect again after a delay.
 	After struct {
 		Delay  time.Duration
 		Effect Effect

@@ -18,22 +18,23 @@ type Event interface{ event() }
 type (
 	// Start lets an idle transfer run.
 	Start struct{}
-	// Pause stops it until Resume. Its bytes are kept. Unattended: not because a user wants it to
-	// stop, but because a client that worked on it has left.
+	// Pause stops the transfer until Resume. Its bytes are kept. Unattended means that no user
+	// requested the pause: a client that worked on the transfer has left.
 	Pause struct{ Unattended bool }
 	// Resume ends a pause by a user or after an error.
 	Resume struct{}
-	// Cancel ends it for good and removes its bytes.
+	// Cancel ends the transfer permanently and removes its bytes.
 	Cancel struct{ By, Reason string }
-	// Retry makes a failed transfer run again with the bytes it has.
+	// Retry runs a failed transfer again, keeping its bytes.
 	Retry struct{}
-	// Acknowledge records that a user knows of the end.
+	// Acknowledge records that a user has seen the end of the transfer.
 	Acknowledge struct{}
-	// Purge deletes an ended transfer and the bytes that a failed one has kept. With a time it
-	// does nothing if the transfer ended later.
+	// Purge deletes an ended transfer, and the partial data of a failed transfer. If EndedBefore is
+	// set, Purge has no effect on a transfer that ended later.
 	Purge struct{ EndedBefore time.Time }
-	// Replace replaces the spec of a download that does not run, except id and destination, or the
-	// options of an upload that leave its content alone. Nonce is that of a new transfer with this spec.
+	// Replace replaces the spec of a download that is not running, except for its id and
+	// destination. For an upload, it replaces only the options that do not affect the content.
+	// Nonce is the nonce that a new transfer with this spec would have.
 	Replace struct {
 		Spec  request.Spec
 		Nonce string
@@ -42,9 +43,9 @@ type (
 	Update struct {
 		// Source is the new URL, with its fragment.
 		Source *string
-		// Headers replaces all headers. Otherwise headers are removed, replaced by those with the
-		// same name, or appended. Names are canonical. Headers and SetHeaders are not used
-		// together.
+		// Headers replaces all headers. The other header fields remove headers, replace headers of
+		// the same name, or append headers. Names are canonical. Headers and SetHeaders are not
+		// used together.
 		Headers       *[]remote.Header
 		RemoveHeaders []string
 		SetHeaders    []remote.Header
@@ -53,7 +54,8 @@ type (
 
 		Priority *request.Priority
 		Cost     *request.CostPolicy
-		// RateLimit and RateSchedule replace each other; "" leaves the schedule to RateLimit.
+		// Setting RateLimit clears the schedule, and setting RateSchedule clears the limit. An
+		// empty RateSchedule counts as not set.
 		RateLimit    *int64
 		RateSchedule string
 		Start        *time.Time
@@ -66,14 +68,14 @@ type (
 
 // Reports.
 type (
-	// Recovered reports that another incarnation owned the transfer before: what it did after its
-	// last record is unknown. With Hold, the transfer is paused until it is resumed. Died: that
-	// incarnation ended abnormally.
+	// Recovered reports that another incarnation owned the transfer before, so the steps after the
+	// last record are unknown. With Hold, the transfer is paused until it is resumed. Died means
+	// that the previous incarnation ended abnormally.
 	Recovered struct{ Hold, Died bool }
 	// Granted reports that the transfer has a slot.
 	Granted struct{}
-	// Revoked takes the slot away, for example when the node stops: the transfer is queued again.
-	// Unsent: the last Send was not started.
+	// Revoked withdraws the slot, for example when the node stops, and the transfer is queued
+	// again. Unsent means that the last Send was not started.
 	Revoked struct{ Unsent bool }
 	// Opened answers Open.
 	Opened struct {
@@ -85,12 +87,12 @@ type (
 		ReportedSize int64
 		// ServerSide: the response has no body, because the server is to copy the content.
 		ServerSide bool
-		// Spool is where a copy between two servers can spool the content, "" for nowhere.
+		// Spool is where a copy between two servers can spool the content, or "" if it cannot.
 		Spool string
 		// Offset is the first byte of the body; a response to a request for a range may start at
 		// 0.
 		Offset int64
-		// Entire: the body is the whole content, from the server itself.
+		// Entire means that the body is the whole content and comes from the server itself.
 		Entire bool
 		// Ranges reports whether the server supports ranges.
 		Ranges bool
@@ -107,9 +109,9 @@ type (
 	// BodyLost reports that the stored body of the request has changed, so that no more requests
 	// can be made.
 	BodyLost struct{ Err *errcode.Error }
-	// DestinationExists answers CheckDestination if there is an object.
+	// DestinationExists is the response to CheckDestination if the destination exists.
 	DestinationExists struct{}
-	// DestinationFree answers CheckDestination if there is none.
+	// DestinationFree is the response to CheckDestination if the destination does not exist.
 	DestinationFree struct{}
 	// Begun answers Begin.
 	Begun struct{ Upload UploadRef }
@@ -130,7 +132,8 @@ type (
 	Copied struct{}
 	// Ended reports the end and the size of a stream of unknown length.
 	Ended struct{ Size, ReportedSize int64 }
-	// FetchFailed reports that a connection failed. Active is the number of others that still run.
+	// FetchFailed reports that a connection failed. Active is the number of connections that are
+	// still running.
 	FetchFailed struct {
 		Err    *errcode.Error
 		Active int
@@ -164,8 +167,8 @@ type (
 	Woken struct{}
 	// Announced answers Announce.
 	Announced struct{}
-	// MustWait pauses the transfer until a time, or until MayRun if that is not known. Reason is
-	// for users.
+	// MustWait pauses the transfer until a given time or, if the time is not known, until MayRun.
+	// Reason is shown to users.
 	MustWait struct {
 		Pause  PauseReason
 		Until  time.Time
@@ -173,8 +176,8 @@ type (
 	}
 	// MayRun ends the pause of MustWait.
 	MayRun struct{}
-	// Resolved answers Resolve. Found: the resolver has an answer; nil fields do not change.
-	// Headers replaces all headers.
+	// Resolved is the response to Resolve. Found means that the resolver returned a result. Nil
+	// fields do not change, and Headers replaces all headers.
 	Resolved struct {
 		Found   bool
 		Source  *string
@@ -207,9 +210,9 @@ type (
 	}
 	// PartSent reports that the server has another part.
 	PartSent struct{ Part remote.SessionPart }
-	// Answered reports that the upload is complete: the server's response, the first bytes of its
-	// body and the body's full length (or content.UnknownSize), and the CRC-64/NVME of the
-	// content.
+	// Answered reports that the upload is complete. It has the server's response, the first bytes
+	// of the response body, the body's full length (or content.UnknownSize), and the CRC-64/NVME of
+	// the content.
 	Answered struct {
 		Response remote.Response
 		Body     []byte
@@ -219,8 +222,8 @@ type (
 	// SendFailed reports that a request of an upload failed.
 	SendFailed struct {
 		Err *errcode.Error
-		// Unknown: the request may have been carried out. Lost: the session does not exist any
-		// more. Sent: content was sent.
+		// Unknown means that the request may have been executed, Lost that the session no longer
+		// exists, and Sent that content was sent.
 		Unknown, Lost, Sent bool
 		// Response is the response, if there was one, as in Answered.
 		Response remote.Response
@@ -280,13 +283,13 @@ func (SendFailed) event()        {}
 func (Removed) event()           {}
 func (RemoveFailed) event()      {}
 
-// Context is what an event brings along from the world: the core has no clock
-// and no randomness of its own.
+// Context has the external inputs that accompany an event, because this package has no clock and no
+// source of randomness.
 type Context struct {
 	Now time.Time
 	// Random is uniform in [0,1), for jitter.
 	Random float64
-	// Node is where it happens.
+	// Node is the name of the node that applies the event.
 	Node string
 	// OnWire is how many bytes this incarnation received since the last event.
 	OnWire int64

@@ -19,9 +19,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// A history is a text file: a line "spec …", lines "> event …", and after each
-// event what Apply made of it: its effects, indented, and a summary of the
-// state. Lines that begin with "#" are comments. To accept changed output run
+// A history is a text file with one line "spec …" and lines "> event …". Each event is followed by
+// the result of Apply: the effects, indented, and a summary of the state. Lines that begin with "#"
+// are comments. To accept changed output, run
 //
 //	go test ./transfer -run TestHistories -rewrite
 var rewrite = flag.Bool("rewrite", false, "rewrite the histories in testdata")
@@ -90,7 +90,7 @@ func replay(t *testing.T, script string) string {
 	return h.out.String()
 }
 
-// words has the name, the plain and the named arguments of a line.
+// words holds the name, the positional arguments and the named arguments of a line.
 type words struct {
 	name  string
 	args  []string

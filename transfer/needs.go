@@ -2,8 +2,8 @@ package transfer
 
 import "slices"
 
-// StillNeeds reports whether a delayed effect (see [After]) must still be carried out, or the
-// state has changed since.
+// StillNeeds reports whether a delayed effect (see [After]) must still be executed, given that the
+// state may have changed meanwhile.
 func (s *State) StillNeeds(e Effect) bool {
 	switch e := e.(type) {
 	case Begin:

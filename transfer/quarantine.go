@@ -7,9 +7,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A fatal error or lack of memory ends a node without naming the transfer that caused it, and the
-// next node would run the same record. All transfers that were interrupted are therefore suspected,
-// and then tried one at a time: only deaths during its own trial quarantine a transfer.
+// When a fatal error or lack of memory crashes a node, the responsible transfer is unknown, and the
+// next node would run the same record. All interrupted transfers therefore become suspects, and are
+// then run on trial, one at a time. A transfer is quarantined only for node deaths during its own
+// trials.
 
 const (
 	// suspectAfter is the number of deaths after which a transfer runs only on trial.
@@ -23,12 +24,13 @@ const (
 // the first trial or never starts the last one.
 var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
 
-// Suspicion is the evidence that a transfer ends the nodes that run it.
+// Suspicion is the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
-	// Deaths counts the owners in a row that died while the transfer made no progress. From
-	// suspectAfter on, only deaths during a trial count.
+	// Deaths counts the consecutive owners that died while the transfer made no progress. Once it
+	// reaches suspectAfter, only deaths during a trial count.
 	Deaths int
-	// Bytes is the largest number of bytes that had been moved at a death. More is progress.
+	// Bytes is the largest number of bytes that had been moved when an owner died. Exceeding it
+	// counts as progress.
 	Bytes int64
 	// OnTrial: the transfer is running, and no other suspect is running on its node.
 	OnTrial bool
@@ -85,7 +87,7 @@ func (m *machine) handleWithSuspicion(ev Event) *errcode.Error {
 	}
 	wasActive := m.active()
 	err := m.handle(ev)
-	// An attempt that ends in any way, with an error too, has not ended its node.
+	// An attempt that ends, even with an error, has not crashed its node.
 	if m.Suspicion.Deaths > 0 && (m.movedBytes() > m.Suspicion.Bytes || wasActive && !m.active()) {
 		m.clearSuspicion()
 	}
@@ -103,13 +105,13 @@ func (m *machine) countDeath(died bool) {
 	}
 	s.OnTrial = false
 	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
-		// The cleanup may end nodes as the transfer did. Leftovers are the smaller harm.
+		// The cleanup may crash nodes as the transfer did, which is worse than leaving data behind.
 		m.Garbage, m.MaybeBegun = nil, false
 	}
 }
 
-// clearSuspicion resets the count. That is worth a write of its own only if the next death would
-// make or keep the transfer a suspect.
+// clearSuspicion resets the count. It writes the record only if the next death would make or keep
+// the transfer a suspect.
 func (m *machine) clearSuspicion() {
 	urgent := m.Suspicion.Deaths+1 >= suspectAfter
 	m.Suspicion.Deaths, m.Suspicion.OnTrial = 0, false
@@ -118,8 +120,9 @@ func (m *machine) clearSuspicion() {
 	}
 }
 
-// convict quarantines a transfer that has failed all trials. That happens when it gets a slot, not
-// when it is claimed, so that a command reports the failure instead of retrying the transfer.
+// convict quarantines a transfer that has failed all trials. It runs when the transfer gets a slot,
+// not when the record is claimed, so that a command reports the failure instead of retrying the
+// transfer.
 func (m *machine) convict() {
 	if !m.active() {
 		m.do(Release{})

@@ -8,15 +8,15 @@ import (
 const (
 	firstBackoff = time.Second
 	maxBackoff   = 5 * time.Minute
-	// maxStoreBackoff lets a transfer go on soon after its store answers again or has room.
+	// maxStoreBackoff lets a transfer resume soon after its store responds again or has free space.
 	maxStoreBackoff = time.Minute
 	// minBackoff prevents a tight loop if the jitter is small.
 	minBackoff = 100 * time.Millisecond
 )
 
-// Backoff returns the delay after a number of failures in a row, with full jitter: random, uniform
-// in [0,1), times a limit that starts at 1 s and doubles up to 5 min. So transfers that failed in
-// the same outage do not retry at the same time.
+// Backoff returns the delay after a number of consecutive failures. It multiplies the argument
+// random, which is uniform in [0,1), by a limit that starts at 1 s and doubles up to 5 min. This
+// full jitter keeps transfers that failed in the same outage from retrying at the same time.
 func Backoff(failures int, random float64) time.Duration {
 	bound := firstBackoff
 	for ; failures > 1 && bound < maxBackoff; failures-- {

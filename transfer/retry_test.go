@@ -34,10 +34,10 @@ func TestBackoffDoublesToFiveMinutes(t *testing.T) {
 	}
 }
 
-// storeOutages are the errors of a store that works again without a change to the transfer.
+// storeOutages are the errors from which a store recovers without a change to the transfer.
 var storeOutages = []errcode.Code{errcode.StoreFull, errcode.StoreUnavailable}
 
-// A disk that is full or away in the evening is attended to in the morning.
+// A disk that becomes full or unavailable in the evening is not fixed until the morning.
 func TestWaitsForStoreOverNight(t *testing.T) {
 	for _, code := range storeOutages {
 		start := time.Unix(0, 0)
@@ -59,7 +59,7 @@ func TestWaitsForStoreOverNight(t *testing.T) {
 	}
 }
 
-// Failures of the store do not count against the source, which stays the same.
+// Failures of the store do not count against the source, and do not switch sources.
 func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 	reset := errcode.Errorf(errcode.Reset, "connection reset")
 	for _, code := range storeOutages {
@@ -73,7 +73,7 @@ func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 			if s.SourceIndex != 0 {
 				t.Errorf("%s: it has turned to a mirror", code)
 			}
-			// The turn to the mirror is no retry.
+			// Switching to the mirror does not count as a retry.
 			for try, want := range []Phase{PhaseQueued, PhaseQueued, PhaseQueued, PhaseFailed} {
 				if s, _, _ = Apply(s, failed, Context{}); s.Phase != want {
 					t.Errorf("%s, %T %d: %s, want %s", code, failed, try, s.Phase, want)
@@ -84,7 +84,7 @@ func TestStoreFailuresLeaveTriesForTheSource(t *testing.T) {
 	}
 }
 
-// A source in a store that does not answer is given up like another one.
+// A source in an unresponsive store is abandoned like any other source.
 func TestStoredSourceFails(t *testing.T) {
 	s := State{Phase: PhaseRunning, Gen: Generation{Number: 1}}
 	s.Spec.Retries = 2

@@ -17,11 +17,11 @@ type Phase string
 
 // The phases.
 const (
-	// PhaseIdle: it waits for the start command.
+	// PhaseIdle means that the transfer waits for the start command.
 	PhaseIdle Phase = "IDLE"
-	// PhaseQueued: it waits for its groups, for a slot, or for State.NotBefore.
+	// PhaseQueued means that the transfer waits for its groups, for a slot, or for State.NotBefore.
 	PhaseQueued Phase = "QUEUED"
-	// PhaseRunning: it has a slot and moves bytes.
+	// PhaseRunning means that the transfer has a slot and moves bytes.
 	PhaseRunning Phase = "RUNNING"
 	// PhaseVerifying: all bytes are stored, and the object is read to compute its digest.
 	PhaseVerifying Phase = "VERIFYING"
@@ -69,7 +69,7 @@ type Traits struct {
 	ReadBack bool
 	// MaxPut is the size in bytes up to which content is kept in memory until it is published.
 	MaxPut int64
-	// Checkpoint is the shortest time between two records of progress.
+	// Checkpoint is the minimum time between two writes of progress.
 	Checkpoint time.Duration
 }
 
@@ -79,29 +79,31 @@ type UploadRef struct{ Name, ID string }
 // Generation is one version of the content. Each generation has its own upload, so that parts of
 // two versions are never mixed.
 type Generation struct {
-	// Number starts at 1; 0 means that no answer was accepted yet.
+	// Number starts at 1; 0 means that no response has been accepted yet.
 	Number int
-	// Source is the index of the source that answered (see State.SourceIndex); -1 if it was
-	// replaced since.
+	// Source is the index of the source that responded (see State.SourceIndex), or -1 if that
+	// source has since been replaced.
 	Source    int
 	Validator content.Validator
 	// Plan has the offsets of the parts.
 	Plan parts.Plan
-	// Resumable: the source supports ranges, and its validator allows to combine answers.
+	// Resumable means that the source supports ranges, and that its validator allows combining
+	// responses.
 	Resumable bool
-	// Mixed: answers of different versions may have been combined, which only a declared digest
-	// allows.
+	// Mixed means that responses of different versions may have been combined, which requires a
+	// declared digest.
 	Mixed bool
 	// Copied: some bytes were copied from another transfer.
 	Copied bool
 	// ServerSide: the server of the destination copies the content, and the parts have no checksums.
 	ServerSide bool
-	// Token identifies the unpublished object, Upload is its reference in the store; both are
-	// empty until the object is begun. Small content has a token alone: it is in memory, and lost
-	// with its node.
+	// Token identifies the unpublished object, and Upload is its reference in the store. Both are
+	// empty until the object is begun. Small content has only a token: it is kept in memory, and is
+	// lost if its node dies.
 	Token  string
 	Upload UploadRef
-	// Ledger has the stored parts. Found: some were stored by an earlier owner; not recorded.
+	// Ledger has the stored parts. Found, which is not recorded, means that an earlier owner stored
+	// some of them.
 	Ledger parts.Ledger
 	Found  bool
 	// ServerChecksum is the digest that the server sent for the whole content.
@@ -146,7 +148,8 @@ type State struct {
 	Phase  Phase
 	Pauses []PauseReason
 	Gen    Generation
-	// Session is the session of an upload; SessionsLost counts how often the server has lost one.
+	// Session is the session of an upload. SessionsLost counts the sessions that the server has
+	// lost.
 	Session      remote.Session
 	SessionsLost int
 	// Spool is the URL under which a copy between two servers may have spooled its source.
@@ -155,18 +158,18 @@ type State struct {
 	// content.UnknownSize.
 	Answer     []byte
 	AnswerSize int64
-	// MaybeDuplicate: a request was repeated that may have been carried out.
+	// MaybeDuplicate means that a request that may have been executed was repeated.
 	MaybeDuplicate bool
-	// Begins counts the objects begun; MaybeBegun: there may be another one that is not recorded.
+	// Begins counts the objects that were begun. MaybeBegun means that an additional, unrecorded
+	// object may exist.
 	Begins     int
 	MaybeBegun bool
-	// SourceIndex is the source in use: 0 for Source, then the Mirrors; SourcesTried counts how
-	// many refused in a row.
+	// SourceIndex is the source in use: 0 for Source, and 1 and up for the Mirrors. SourcesTried
+	// counts the consecutive sources that refused.
 	SourceIndex, SourcesTried int
-	// Restarts counts how often the transfer started again at byte 0, Changes how often because
-	// the content had changed.
+	// Restarts counts the restarts at byte 0, and Changes the restarts caused by changed content.
 	Restarts, Changes int
-	// Attempts counts requests; Failures counts failures in a row without progress beyond
+	// Attempts counts requests. Failures counts consecutive failures without progress beyond
 	// HighWater bytes.
 	Attempts, Failures int
 	HighWater          int64
@@ -174,58 +177,59 @@ type State struct {
 	History []Attempt
 	// Fallbacks has at most one fallback of each kind for a source.
 	Fallbacks []Fallback
-	// Outages counts how often in a row there was no network, or the store was full or did not
-	// answer.
+	// Outages counts the consecutive attempts that found no network, or a full or unresponsive
+	// store.
 	Outages int
-	// Suspicion is the evidence that the transfer ends the nodes that run it.
+	// Suspicion is the evidence that the transfer crashes the nodes that run it.
 	Suspicion Suspicion
-	// AttentionDeadline is when a transfer fails that waits for attention. Resolves counts how
-	// often in a row the resolver did not help; Resolving: it is being asked; not recorded.
+	// AttentionDeadline is when a transfer that waits for attention fails. Resolves counts the
+	// consecutive resolver calls that did not help. Resolving, which is not recorded, means that a
+	// call is in progress.
 	AttentionDeadline time.Time
 	Resolves          int
 	Resolving         bool
-	// Announced: the notifications of the end were sent. Announcing: they are being sent; not
-	// recorded.
+	// Announced means that the notifications of the end were sent. Announcing, which is not
+	// recorded, means that they are being sent.
 	Announced, Announcing bool
-	// NotBefore is when a queued transfer may run, or a paused one checks the network or its
-	// resolver again; zero for now.
+	// NotBefore is when a queued transfer may run, or when a paused transfer checks the network or
+	// its resolver again. Zero means immediately.
 	NotBefore time.Time
-	// WaitReason is shown to users while the transfer waits, "" if it does not; WaitUntil is when
-	// it may continue, zero if that is not known.
+	// WaitReason is shown to users while the transfer waits, and is "" otherwise. WaitUntil is when
+	// the transfer may resume, or zero if that is not known.
 	WaitReason string
 	WaitUntil  time.Time
 	Response   remote.Response
-	// Err is the last error: what it is retried after, paused for, or failed with.
+	// Err is the last error, which caused the retry, the pause or the failure.
 	Err *errcode.Error
 	// SHA256 (hex) and CRC64 are of the whole content, once known.
 	SHA256   string
 	CRC64    uint64
 	HasCRC64 bool
-	// Skipped: it completed without fetching, because the destination exists.
+	// Skipped means that the transfer completed without fetching, because the destination exists.
 	Skipped bool
 	// Garbage are uploads that must be removed.
 	Garbage []UploadRef
-	// CancelWanted: it was canceled while the result was being published.
+	// CancelWanted means that a cancel command arrived while the result was being published.
 	CancelWanted bool
 	// CanceledBy and CancelReason are from the cancel command.
 	CanceledBy, CancelReason string
 	// OnWire is the total number of received or sent bytes.
 	OnWire int64
-	// Acknowledged is when a user acknowledged its end.
+	// Acknowledged is when a user acknowledged the end of the transfer.
 	Acknowledged time.Time
-	// Purging: it is being deleted, which cannot be undone.
+	// Purging means that the transfer is being deleted, which cannot be undone.
 	Purging                    bool
 	Created, Updated, Finished time.Time
-	// Queued is since when it waits for a slot, Started when it first had one.
+	// Queued is when the transfer began to wait for a slot, and Started is when it first got one.
 	Queued, Started time.Time
-	// Persisted is when the record was last written, PersistedBytes how many bytes were stored
-	// then; not recorded.
+	// Persisted is when the record was last written, and PersistedBytes is how many bytes were
+	// stored then. Neither is recorded.
 	Persisted      time.Time
 	PersistedBytes int64
 }
 
-// Size returns the size of the content in bytes: from the source or, before it has answered, the
-// declared one. It is content.UnknownSize if neither is known.
+// Size returns the size of the content in bytes that the source reported or, until the source has
+// responded, the declared size. It returns content.UnknownSize if neither is known.
 func (s *State) Size() int64 {
 	if s.AwaitsSource() {
 		return s.Spec.Size
@@ -267,7 +271,7 @@ func (s *State) Settled() bool {
 // clean reports whether all uploads are removed.
 func (s *State) clean() bool { return len(s.Garbage) == 0 && !s.MaybeBegun }
 
-// LastRanOn reports whether the transfer last ran on a node.
+// LastRanOn reports whether the transfer last ran on the given node.
 func (s *State) LastRanOn(node string) bool {
 	n := len(s.History)
 	return n > 0 && s.History[n-1].Node == node
@@ -284,12 +288,12 @@ func (s *State) SourceURL() string {
 	return s.Spec.Source
 }
 
-// UsesFirstBytes reports whether the bytes of another program may be used: not after the content
-// has changed or had a wrong checksum.
+// UsesFirstBytes reports whether the bytes at Spec.ContinueFrom may be used. They may not after the
+// content has changed or had a wrong checksum.
 func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Changes == 0 }
 
-// SendURL returns the URL for the requests of an upload. Content for a folder has its own URL
-// below it.
+// SendURL returns the URL for the requests of an upload. If the destination is a folder, the URL is
+// below that folder.
 func (s *State) SendURL() string {
 	name, to := s.Spec.Outgoing.Name, s.Spec.Destination
 	if p := s.Session.Protocol; name == "" || p != remote.ProtocolPut && p != remote.ProtocolRange && !p.WritesFiles() {

@@ -12,8 +12,8 @@ import (
 // wantsSHA256 reports whether the digest must be computed before publishing.
 func (s *State) wantsSHA256() bool { return s.Spec.WantSHA256 || s.Spec.HasChecksum() }
 
-// Digests returns the algorithms to compute: SHA-256 if it is wanted, and that of the declared
-// checksum or else of the server's.
+// Digests returns the algorithms to compute: SHA-256 if it is requested, and the algorithm of the
+// declared checksum or, without one, of the server's checksum.
 func (s *State) Digests() []string {
 	var names []string
 	if s.wantsSHA256() {
@@ -33,8 +33,8 @@ func (s *State) Digests() []string {
 // because the object cannot be read before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the server's digest is compared: that of a hub always, and any other if
-// that needs no fewer connections.
+// comparable reports whether the server's digest is checked. A hub's digest always is; any other
+// digest only if checking it does not reduce the number of connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256()
 	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || locator.SchemeOf(m.SourceURL()).Hub
@@ -73,7 +73,7 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 
-// outcome names what a wrong digest prevents.
+// outcome describes the step that a wrong digest prevents.
 func (s *State) outcome() string {
 	if s.Spec.Direction == request.Upload {
 		return "sent"
@@ -81,8 +81,8 @@ func (s *State) outcome() string {
 	return "written to the destination"
 }
 
-// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known:
-// that of the bytes whose digest was verified, or that of the source's server.
+// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known. It
+// comes from the bytes whose digest was verified, or from the source's server.
 func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
 	if s.HasCRC64 && (s.Spec.HasChecksum() || s.Gen.ServerChecksum.Algorithm != content.CRC64) {
 		return content.CRC64Checksum(s.CRC64), true

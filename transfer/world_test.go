@@ -16,8 +16,8 @@ import (
 )
 
 // simulation simulates the environment of Apply: an origin whose content may change, a store, the
-// record, and a node that carries out effects and may crash at any point. There are faults while
-// trouble is true.
+// record, and a node that executes effects and may crash at any point. Faults occur while trouble
+// is true.
 type simulation struct {
 	t       *rapid.T
 	trouble bool
@@ -25,8 +25,8 @@ type simulation struct {
 
 	state  State
 	record State
-	// todo are pending effects, in order; running are started ones without a result; timers are
-	// delayed ones.
+	// todo holds the pending effects, in order. running holds the started effects without a result,
+	// and timers the delayed effects.
 	todo    []Effect
 	running []Effect
 	timers  []After
@@ -52,8 +52,8 @@ type origin struct {
 	// sizes has the sizes of all versions.
 	sizes  []int64
 	ranges bool
-	// sized: responses have the length. strong: the validator is strong; a weak one does not
-	// change with the content.
+	// sized means that responses have a length, and strong that the validator is strong. A weak
+	// validator does not change with the content.
 	sized, strong bool
 }
 
@@ -120,7 +120,7 @@ func (w *simulation) apply(ev Event) {
 	}
 }
 
-// halt drops running work: each operation was carried out or not, and is not reported.
+// halt drops running work. Each operation may or may not have been executed, and is not reported.
 func (w *simulation) halt() {
 	w.todo = slices.DeleteFunc(w.todo, w.bound)
 	for _, e := range w.running {
@@ -131,7 +131,7 @@ func (w *simulation) halt() {
 	w.running = slices.DeleteFunc(w.running, w.bound)
 }
 
-// bound reports whether an effect ends with Halt.
+// bound reports whether Halt stops an effect.
 func (w *simulation) bound(e Effect) bool {
 	switch e.(type) {
 	case Persist, Remove, Delete, Resolve, Announce, Queue, Release, After:
@@ -185,7 +185,7 @@ func copyState(s State) State {
 	return s
 }
 
-// step carries out one pending effect; false if there is none.
+// step executes one pending effect, and reports whether there was one.
 func (w *simulation) step() bool {
 	switch {
 	case len(w.todo) > 0:
@@ -219,7 +219,7 @@ func (w *simulation) step() bool {
 	return true
 }
 
-// start carries out an effect, or starts it if it takes time.
+// start executes an effect, or starts it if it takes time.
 func (w *simulation) start(e Effect) {
 	switch e := e.(type) {
 	case Persist:
@@ -290,7 +290,8 @@ func (w *simulation) atStore(e Effect) bool {
 	case Begin, ListParts, Digest, CheckDestination:
 		return w.far == nil
 	case Complete:
-		// Refused after it has happened unnoticed, nobody could know better.
+		// If the store refused after an unnoticed success, the transfer could not know that it
+		// succeeded.
 		return w.store.published != e.Token
 	}
 	return false
@@ -328,7 +329,7 @@ func failed(code errcode.Code) *errcode.Error {
 	return err
 }
 
-// execute carries out an effect and returns its report.
+// execute executes an effect and returns its report.
 func (w *simulation) execute(e Effect) Event {
 	if w.far != nil {
 		if ev, ok := w.atServer(e); ok {
@@ -548,8 +549,8 @@ func (w *simulation) receive() {
 	w.apply(ev)
 }
 
-// fetchOne stores a missing part, or more of it, from the open response or with a new request,
-// which has the validator.
+// fetchOne stores a missing part, or more bytes of it, from the open response or from a new request
+// with the validator.
 func (w *simulation) fetchOne() (Event, *errcode.Error) {
 	gen := w.state.Gen
 	up, ok := w.store.uploads[gen.Upload]

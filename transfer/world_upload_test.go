@@ -18,17 +18,17 @@ import (
 type uploadServer struct {
 	// speaks is its protocol.
 	speaks remote.Protocol
-	// sessions are the unfinished uploads by URL, with the number of their bytes; known are those
-	// with a recorded URL.
+	// sessions maps the URLs of unfinished uploads to their number of bytes. known has the sessions
+	// whose URL is recorded.
 	sessions map[string]int64
 	known    map[string]bool
 	opened   int
-	// concatenates: each part is an upload of its own.
+	// concatenates means that each part is a separate upload.
 	concatenates bool
 	// parts are the parts of a presigned upload, nil after it was aborted.
 	parts map[int]bool
-	// doubtful counts requests with all content that may have been carried out since the user's
-	// last command.
+	// doubtful counts the requests with the whole content that may have been executed since the
+	// user's last command.
 	doubtful int
 	// done: the upload is complete.
 	done bool
@@ -71,9 +71,9 @@ func newSending(t *rapid.T) *simulation {
 	return w
 }
 
-// Whatever fails and whenever the owner crashes, an upload ends or waits for its user, is complete
-// only if the server says so, repeats a request only if that is allowed, and leaves no known
-// session behind.
+// Under any failures and owner crashes, an upload ends or waits for its user, completes only if the
+// server confirms it, repeats a request only if that is allowed, and leaves no known session
+// behind.
 func TestRandomUploads(t *testing.T) {
 	for range 40 {
 		rapid.Check(t, func(t *rapid.T) {
@@ -88,7 +88,7 @@ func TestRandomUploads(t *testing.T) {
 	}
 }
 
-// learn records which sessions are in a record.
+// learn marks the sessions in a record as known.
 func (f *uploadServer) learn(record *State) {
 	f.known[record.Session.URL] = true
 	for _, p := range record.Session.Parts {
@@ -138,7 +138,7 @@ func (w *simulation) beginSend() {
 	w.far.doubtful++
 }
 
-// atServer carries out an effect on the server.
+// atServer executes an effect on the server.
 func (w *simulation) atServer(e Effect) (Event, bool) {
 	f := w.far
 	switch e := e.(type) {
@@ -267,7 +267,7 @@ func (w *simulation) sendSome(e Send) {
 	}
 }
 
-// sendPart sends one more part as an upload of its own, or puts all parts together.
+// sendPart sends one more part as a separate upload, or concatenates all parts.
 func (w *simulation) sendPart(e Send) {
 	f, s := w.far, &w.state.Session
 	for _, p := range s.Parts {
@@ -337,8 +337,8 @@ func (w *simulation) checkUpload() {
 	}
 }
 
-// checkSessions: of the sessions that are known, one that was completed stays and
-// one that a failed transfer can go on with.
+// checkSessions checks that the only known sessions left are completed sessions and sessions that a
+// failed transfer can resume.
 func (w *simulation) checkSessions() {
 	var left []string
 	for url, n := range w.far.sessions {

@@ -11,16 +11,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// readSize is the most that one read of a body brings, in bytes.
+// readSize is the maximum number of bytes that one read of a body returns.
 const readSize = 16 << 10
 
-// body delivers one answer.
+// body is the body of one response.
 type body struct {
 	ctx     context.Context
 	source  *Source
 	answer  Answer
 	content webtest.Content
-	// at and end are offsets in the content, sent is what was delivered.
+	// at and end are offsets in the content; sent is the number of bytes delivered.
 	at, end, sent int64
 	closing       sync.Once
 }
@@ -58,7 +58,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return int(n), nil
 }
 
-// broken is how the connection ends at the cut.
+// broken returns the error with which the connection fails at the cut.
 func (b *body) broken() error {
 	if b.answer.Stall == 0 {
 		return errcode.Errorf(errcode.Reset, "the connection was reset")

@@ -31,7 +31,7 @@ type Objects struct {
 type objectUpload struct {
 	name, token string
 	parts       map[int]part
-	// flushed is what was written and is in no part, by offset.
+	// flushed holds the written bytes that belong to no part, by offset.
 	flushed map[int64][]byte
 }
 
@@ -47,7 +47,7 @@ type object struct {
 
 var _ storage.ObjectStore = (*Objects)(nil)
 
-// NewObjects returns an empty store that accepts plans of parts as limits say.
+// NewObjects returns an empty store with the given limits for parts.
 func NewObjects(limits storage.Limits) *Objects {
 	return &Objects{limits: limits, uploads: map[string]*objectUpload{}, published: map[string]object{}}
 }
@@ -59,7 +59,7 @@ func (o *Objects) Result(name string) []byte {
 	return o.published[name].data
 }
 
-// Publish puts an object there that no transfer has made.
+// Publish stores an object that no transfer has created.
 func (o *Objects) Publish(name string, data []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -68,7 +68,7 @@ func (o *Objects) Publish(name string, data []byte) {
 	o.published[name] = object{info: info, data: data}
 }
 
-// Published are the names of objects that begin with prefix.
+// Published returns the object names that begin with prefix.
 func (o *Objects) Published(prefix string) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -76,21 +76,22 @@ func (o *Objects) Published(prefix string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, prefix) })
 }
 
-// Unpublish takes away what is published.
+// Unpublish deletes a published object.
 func (o *Objects) Unpublish(name string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.published, name)
 }
 
-// Uploads are the ids of unfinished objects.
+// Uploads returns the ids of unfinished objects.
 func (o *Objects) Uploads() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(maps.Keys(o.uploads))
 }
 
-// Commits counts the parts stored whole so far, those stored again included.
+// Commits returns the number of complete parts stored so far, including parts that were stored
+// again.
 func (o *Objects) Commits() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -111,8 +112,8 @@ func (o *Objects) Stat(_ context.Context, name string) (storage.ObjectInfo, erro
 	return obj.info, nil
 }
 
-// Begin implements [storage.ObjectStore]. A fenced store gives each upload an
-// id of its own, others derive it from the token.
+// Begin implements [storage.ObjectStore]. A fenced store gives each upload a unique id; other
+// stores derive the id from the token.
 func (o *Objects) Begin(_ context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -186,7 +187,8 @@ func (s sparse) ReadAt(p []byte, offset int64) (int, error) {
 	return len(p), nil
 }
 
-// place copies what data, which begins at from, has of p, which begins at offset.
+// place copies the overlapping bytes from data to p. In the content, data begins at from and p
+// begins at offset.
 func place(p []byte, offset int64, data []byte, from int64) {
 	if skip := offset - from; skip >= int64(len(data)) || -skip >= int64(len(p)) {
 		return
@@ -197,7 +199,7 @@ func place(p []byte, offset int64, data []byte, from int64) {
 	}
 }
 
-// join is the content up to the first gap.
+// join returns the content up to the first gap.
 func (u *objectUpload) join() []byte {
 	var out []byte
 	for n := 1; ; n++ {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Sealer seals nothing: secrecy is tested where sealing is done.
+// Sealer does not encrypt. Secrecy is tested in the package that implements sealing.
 type Sealer struct{}
 
 // Seal implements record.Sealer.
@@ -35,7 +35,7 @@ func Records() *record.Store {
 	}
 }
 
-// Transfer is a new download, normalized, in a phase.
+// Transfer returns a new, normalized download in the given phase.
 func Transfer(spec request.Spec, phase transfer.Phase) transfer.State {
 	spec.Direction, spec.Size, spec.Retries = request.Download, content.UnknownSize, 5
 	if spec.Source == "" {
@@ -52,7 +52,7 @@ func Transfer(spec request.Spec, phase transfer.Phase) transfer.State {
 	return transfer.State{Spec: spec, Nonce: record.NewNonce(), Phase: phase, Created: now, Updated: now, Queued: now}
 }
 
-// Write records a new transfer as that of an owner.
+// Write records a new transfer with the given owner.
 func Write(store *record.Store, state *transfer.State, owner *recordpb.Owner) *record.Transfer {
 	rec := record.NewTransfer(state.Spec.ID)
 	body, env, err := rec.Encode(state, owner, 1, store.Sealer)

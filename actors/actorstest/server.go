@@ -18,7 +18,7 @@ import (
 // ServerOp is a kind of request to an upload server.
 type ServerOp string
 
-// The requests. Each chunk, part and completion is an OpSend of its own.
+// The kinds of requests. Each chunk, part and completion is a separate OpSend.
 const (
 	OpProbe   ServerOp = "probe"
 	OpOpen    ServerOp = "open session"
@@ -44,13 +44,13 @@ type ServerFault struct {
 	Panic string
 	// Cut is the number of bytes of content after which the connection breaks, 0 for never.
 	Cut int64
-	// LostReply: the request is carried out, but its response is lost.
+	// LostReply executes the request but drops its response.
 	LostReply bool
 	// Forget deletes the session first.
 	Forget bool
-	// Lie is how many bytes fewer than it has the server reports.
+	// Lie is subtracted from the number of bytes that the server reports to have.
 	Lie int64
-	// Delay is the time before the request; Rate is in bytes a second, 0 for no limit.
+	// Delay is the time before the request; Rate is in bytes per second, 0 for no limit.
 	Delay time.Duration
 	Rate  int64
 	// Never, if not nil, blocks the request until the channel is closed.
@@ -62,8 +62,8 @@ type UploadServer struct {
 	// Script returns the fault of each request; nil for none. It must not be changed during
 	// requests.
 	Script func(ServerCall) ServerFault
-	// Speaks is the protocol that Probe returns; Chunk the size of chunks in bytes, Answer the
-	// body of responses.
+	// Speaks is the protocol that Probe returns, Chunk is the chunk size in bytes, and Answer is
+	// the body of responses.
 	Speaks remote.Protocol
 	Chunk  int64
 	Answer string

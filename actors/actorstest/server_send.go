@@ -25,7 +25,7 @@ func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 	return f.sendChunks(ctx, u, from, p)
 }
 
-// take reads size bytes of the content, hands over what came, and says how the
+// take reads size bytes of the content, passes the received bytes to got, and reports how the
 // request ended.
 func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerFault, from, size int64, got func([]byte)) *upload.Failure {
 	body, err := u.Open(ctx, from, size)
@@ -90,8 +90,8 @@ func (f *UploadServer) sendWhole(ctx context.Context, u *upload.Upload) (*upload
 	return f.answer(u), nil
 }
 
-// session is the upload that is sent; of a protocol without sessions it begins
-// with its first byte.
+// session returns the session of u. If the protocol has no sessions, the upload starts at its first
+// byte.
 func (f *UploadServer) session(u *upload.Upload) *serverSession {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,8 +103,8 @@ func (f *UploadServer) session(u *upload.Upload) *serverSession {
 	return s
 }
 
-// sendChunks adds bytes to a session, a chunk with each request; what came of a
-// chunk that was cut stays.
+// sendChunks appends bytes to a session, one chunk per request. The received bytes of an
+// interrupted chunk are kept.
 func (f *UploadServer) sendChunks(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	for at := from; ; {
 		if u.Finishing() {
@@ -150,8 +150,7 @@ func (f *UploadServer) complete(u *upload.Upload, s *serverSession, content []by
 	f.arrive(u, content)
 }
 
-// sendParts sends what the session does not have, part by part, and completes
-// the upload.
+// sendParts sends the parts that the session lacks, one by one, and completes the upload.
 func (f *UploadServer) sendParts(ctx context.Context, u *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := f.session(u)
 	if len(s.parts) == 0 && len(u.Session.Parts) > 0 {

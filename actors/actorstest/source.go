@@ -14,38 +14,37 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Answer is how one request is answered. The zero value is everything asked
-// for, at once.
+// Answer describes the response to one request. The zero value delivers all requested bytes
+// immediately.
 type Answer struct {
-	// Err refuses the request.
+	// Err is the error with which the request fails.
 	Err *errcode.Error
-	// Panic, if not empty, panics with it instead of answering; PanicBody does
-	// so at the first read of the body.
+	// Panic, if not empty, is a value to panic with instead of responding. PanicBody causes the
+	// panic at the first read of the body.
 	Panic, PanicBody string
-	// Delay passes before the answer.
+	// Delay is the time before the response.
 	Delay time.Duration
 	// Cut is the number of bytes after which the body fails with net.reset, 0
 	// for never.
 	Cut int64
-	// Stall is how long nothing comes at Cut before the body fails with
-	// net.stall instead.
+	// Stall is how long the body blocks at Cut. The body then fails with net.stall instead of
+	// net.reset.
 	Stall time.Duration
-	// Length bounds the bytes of the answer, 0 for all that were asked for.
+	// Length limits the bytes of the response; 0 delivers all requested bytes.
 	Length int64
 	// Whole ignores the range: the body begins at byte 0.
 	Whole bool
-	// NoRanges announces that ranges are not served, NoSize leaves out how long
-	// the content is.
+	// NoRanges announces that ranges are not supported. NoSize omits the length of the content.
 	NoRanges, NoSize bool
-	// Rate is in bytes a second, 0 for no limit.
+	// Rate is in bytes per second, 0 for no limit.
 	Rate int64
 }
 
 // Source serves one content under every URL. It is safe for use by several
 // goroutines.
 type Source struct {
-	// Script decides about each request, nil answers all alike. Index counts
-	// requests from 1. It must not be changed once the first has been made.
+	// Script returns the Answer for each request; if it is nil, all requests are treated alike.
+	// Index counts requests from 1. Script must not be changed after the first request.
 	Script func(index int, req backend.Request) Answer
 
 	mu           sync.Mutex
@@ -67,7 +66,7 @@ func (s *Source) Content() webtest.Content {
 	return s.content
 }
 
-// Change replaces the content by another of the same size and with another tag.
+// Change replaces the content with different content of the same size and with a different tag.
 func (s *Source) Change() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,21 +80,21 @@ func (s *Source) Requests() []backend.Request {
 	return append([]backend.Request(nil), s.requests...)
 }
 
-// Active is the number of open bodies, Most the highest it ever was.
+// Active returns the current and the peak number of open bodies.
 func (s *Source) Active() (now, most int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.active, s.most
 }
 
-// Served is the number of bytes read by anybody so far.
+// Served returns the total number of bytes read so far.
 func (s *Source) Served() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.served
 }
 
-// Open answers a request as the script says.
+// Open responds to a request according to the script.
 func (s *Source) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	answer := s.count(req)
 	if answer.Panic != "" {
@@ -156,7 +155,7 @@ func canceled(err error) *errcode.Error {
 	return &errcode.Error{Code: errcode.Reset, Message: "the request was canceled", Err: err}
 }
 
-// pause waits in a way that a context ends.
+// pause waits for d or until ctx ends.
 func pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

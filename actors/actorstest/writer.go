@@ -39,7 +39,7 @@ func (o *Objects) ContinuePart(_ context.Context, up storage.Upload, beginning s
 	return &writer{objects: o, up: up, number: beginning.Number, offset: beginning.Offset, size: size, data: data}, nil
 }
 
-// writer takes the bytes of one part.
+// writer receives the bytes of one part.
 type writer struct {
 	objects      *Objects
 	up           storage.Upload
@@ -64,7 +64,8 @@ func (w *writer) ReadFrom(r io.Reader) (int64, error) {
 	return int64(len(w.data) - before), nil
 }
 
-// Flush shows the bytes as a file does: in place, and in no part that is listed.
+// Flush makes the bytes readable at their offset, as in a file, without adding a part to the list
+// of parts.
 func (w *writer) Flush() error {
 	w.objects.mu.Lock()
 	defer w.objects.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 )
 
 // CheckCluster creates the cluster record in a new store and returns the id of the cluster. It
-// refuses a store with another number of shards, and one that is being restored.
+// rejects a store that has a different number of shards or is being restored.
 func CheckCluster(ctx context.Context, store storage.RecordStore) (string, error) {
 	rec, err := store.Get(ctx, ClusterKey)
 	if storage.KindOf(err) == storage.ErrNotFound {
@@ -52,7 +52,7 @@ func createCluster(ctx context.Context, store storage.RecordStore) ([]byte, erro
 	return rec.Body, err
 }
 
-// NonceSize is the length of what NewNonce returns.
+// NonceSize is the length of the result of NewNonce.
 const NonceSize = 16
 
 // NewNonce returns random hex digits.

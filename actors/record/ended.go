@@ -11,8 +11,8 @@ import (
 	"godwit/storage"
 )
 
-// EndedPrefix is the prefix of the pages with summaries of ended records. Each page has those of
-// PageShards consecutive shards, and is written by the owners of all of them.
+// EndedPrefix is the prefix of the pages with summaries of ended records. Each page covers
+// PageShards consecutive shards, and the owners of all these shards write it.
 const (
 	EndedPrefix = "ended/"
 	PageShards  = 64
@@ -72,7 +72,7 @@ func (w *Store) updateEnded(ctx context.Context, page int, shards map[uint32][]b
 	if err != nil {
 		return fmt.Errorf("encode record %s: %w", endedKey(page), err)
 	}
-	// An unknown outcome needs no settling: the next attempt reads the page again.
+	// An unknown outcome need not be resolved, because the next attempt reads the page again.
 	if version == "" {
 		_, err = w.Records.Create(ctx, endedKey(page), body)
 	} else {

@@ -16,7 +16,7 @@ type Entity struct {
 	Body []byte
 }
 
-// ReadEntity loads a record, and retries until it succeeds. One that does not exist has no
+// ReadEntity loads a record, and retries until it succeeds. A missing record is returned without a
 // version.
 func (w *Store) ReadEntity(ctx context.Context, at Address) (*Entity, *errcode.Error) {
 	return retryTransient(ctx, w.Random, func() (*Entity, *errcode.Error) { return w.readEntityOnce(ctx, at) })

@@ -18,10 +18,11 @@ func NotOwner(id string) *errcode.Error {
 	return &errcode.Error{Code: errcode.NotOwner, Op: "run transfer", Subject: id, Message: "another node owns this transfer now"}
 }
 
-// ErrNotHere means that the request was not carried out, because the transfer is on another node or moving.
+// ErrNotHere means that the request was not executed, because the transfer is on another node or
+// moving.
 var ErrNotHere = errors.New("not here at the moment")
 
-// ErrOutcomeUnknown means that the request may have been carried out.
+// ErrOutcomeUnknown means that the request may have been executed.
 var ErrOutcomeUnknown = errors.New("outcome not known")
 
 // NotHere is the error for a transfer that this node does not have at the moment.
@@ -41,7 +42,7 @@ func OwnedElsewhere(alone bool, id string) *errcode.Error {
 	return NotHere(id)
 }
 
-// OutcomeUnknown is the error for a request whose actor stopped before it was carried out.
+// OutcomeUnknown is the error for a request whose actor stopped before completing it.
 func OutcomeUnknown(id string) *errcode.Error {
 	return &errcode.Error{Code: errcode.ShuttingDown, Op: "reach transfer", Subject: id, Err: ErrOutcomeUnknown, Message: "the transfer was interrupted; the outcome of the request is unknown, so check the current state"}
 }

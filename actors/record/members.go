@@ -8,12 +8,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The record of an open completion group names who joined last; earlier members are in
-// pages, so that a join does not write all of them again. A page is a record that names a
-// member a line. One that the group's record does not name, because its writer died or had
-// lost the group, means nothing.
+// The record of an open completion group lists the most recent members. Earlier members are stored
+// in pages, so that a join does not rewrite all of them. A page is a record with one member per
+// line. A page is ignored if the group's record does not refer to it, which happens when its writer
+// died or no longer owned the group.
 //
-// Older versions keep a marker for each member in place of both, named like the member.
+// Older versions instead store one marker per member, named after the member.
 
 // memberFolder returns the folder for the pages and markers of a completion group.
 func memberFolder(completion string) string { return MemberPrefix + completion + "/" }

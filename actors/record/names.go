@@ -18,7 +18,8 @@ func (w *Store) namesIn(ctx context.Context, folder, ns, after string, limit int
 			return nil, StoreError(err)
 		}
 		for _, after = range keys {
-			// The default namespace has no prefix, so its names lie between those of others.
+			// The default namespace has no prefix, so its names are interleaved with the names of
+			// other namespaces.
 			if name := IDOfKey(after); namespace.Of(name) == ns && len(names) < limit {
 				names = append(names, name)
 			}

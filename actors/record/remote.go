@@ -20,7 +20,7 @@ import (
 const RemotePrefix = "remotes/"
 
 // Remote reads a remote. It fails with remote.not_found if there is none. A secret that cannot be
-// opened is reported in the remote, so that the remote can still be shown, repaired and removed.
+// decrypted is reported in the result, so that the remote can still be shown, repaired and removed.
 func (w *Store) Remote(ctx context.Context, name string) (remote.Remote, error) {
 	m, version, err := w.readRemote(ctx, name)
 	switch {
@@ -37,8 +37,9 @@ func (w *Store) Remotes(ctx context.Context, ns, after string, limit int) ([]str
 	return w.namesIn(ctx, RemotePrefix, ns, after, limit)
 }
 
-// ChangeRemote changes a remote, which has no name if it does not exist, and returns the result.
-// Change may be called several times; its errors are returned.
+// ChangeRemote applies change to a remote and returns the result. If the remote does not exist,
+// change receives a remote without a name. change may be called several times; its errors are
+// returned.
 func (w *Store) ChangeRemote(ctx context.Context, name string, change func(*remote.Remote) error) (remote.Remote, error) {
 	var err error
 	for range linkConflicts {
@@ -126,7 +127,8 @@ func (w *Store) decodeRemote(m *recordpb.Remote) remote.Remote {
 	return r
 }
 
-// encodeRemote keeps the fields of later versions in m, and a secret that could not be opened.
+// encodeRemote encodes a remote. It preserves the fields of later versions in m, and a secret that
+// could not be decrypted.
 func (w *Store) encodeRemote(m *recordpb.Remote, name string, r *remote.Remote) ([]byte, error) {
 	account := r.Account()
 	account.Remote = name
@@ -181,8 +183,9 @@ func hasNewOption(m *recordpb.Spec) bool {
 	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize()
 }
 
-// accountMark precedes a sealed message that has a template with such an option. No message begins
-// with this byte, so older versions refuse the message instead of ignoring the option.
+// accountMark precedes a sealed message whose template has an option that must not be ignored (see
+// hasNewOption). No message begins with this byte, so older versions reject the message instead of
+// ignoring the option.
 const accountMark = "\x00"
 
 // marshalTemplate encodes a message that contains templates, which may be nil.

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer"
 )
 
-// Wall clocks get set: right, wrong, and to another year. What a record says of
-// time was written by some wall clock, and is read by another. Here it is made
-// into times that keep to the monotonic clock of this process, which is never set.
+// Wall clocks can be set to any time, even to a wrong year, and a time in a record is written with
+// one wall clock and read with another. This file converts recorded times to the monotonic clock of
+// this process, which is never set.
 
 const (
 	// OverdueGrace is how long a record is kept that has already expired when it is first seen:
@@ -19,17 +19,17 @@ const (
 	maxWait = 25 * time.Hour
 )
 
-// Retention is how long ended transfers, groups and tasks are kept, and Overdue how long those
-// that have already expired when they are first seen.
+// Retention is how long ended transfers, groups and tasks are kept. Overdue applies instead of
+// Period to records that have already expired when they are first seen.
 type Retention struct{ Period, Overdue time.Duration }
 
-// Expiry is until when something is kept after its end. Its zero value is ready.
+// Expiry is the time until which an ended record is kept. The zero value is ready to use.
 type Expiry struct {
 	finished, due time.Time
 }
 
-// At returns when it is deleted, by the monotonic clock. The time is set when the end is first
-// seen, and later changes of the wall clock do not affect it.
+// At returns when the record is deleted, by the monotonic clock. The time is set when the end is
+// first seen, and later changes of the wall clock do not affect it.
 func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 	if e.due.IsZero() || !e.finished.Equal(finished) {
 		e.finished, e.due = finished, expiryFrom(finished, now, k)
@@ -37,11 +37,11 @@ func (e *Expiry) At(finished, now time.Time, k Retention) time.Time {
 	return e.due
 }
 
-// Finished returns the end for which At was last called.
+// Finished returns the end time that was last passed to At.
 func (e *Expiry) Finished() time.Time { return e.finished }
 
-// expiryFrom returns until when something is kept that is first seen now. An end in the future
-// counts as now.
+// expiryFrom returns the expiry time of a record that is first seen now. An end time in the future
+// is treated as now.
 func expiryFrom(finished, now time.Time, k Retention) time.Time {
 	left := finished.Add(k.Period).Sub(now)
 	if left <= 0 {
@@ -59,8 +59,8 @@ func monotonic(at, now time.Time) time.Time {
 	return now.Add(at.Sub(now))
 }
 
-// MonotonicWait is monotonic for the end of a backoff. If it is further away than any backoff, it
-// was written by a wrong clock, and is over.
+// MonotonicWait is like monotonic, for the end of a backoff. A time beyond the longest backoff was
+// written with a wrong clock, and is treated as past.
 func MonotonicWait(at, now time.Time) time.Time {
 	if at.Sub(now) > maxWait {
 		return time.Time{}

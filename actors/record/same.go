@@ -12,10 +12,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// SameSpec reports whether two specs ask for the same, whatever their unset fields
-// look like in memory. Where S3 is says the node, not who asks; and a command that is
-// repeated later may mean a later start, and belongs to another trace. From whom the bytes
-// come changes nothing.
+// SameSpec reports whether two specs describe the same request, regardless of how unset fields are
+// represented. It ignores the S3 server, which the node chooses; the start time and the trace,
+// which may differ when a command is repeated; and NoShare, which does not affect the result.
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site, there.Start, there.Traceparent, there.NoShare = a.Site, a.Start, a.Traceparent, a.NoShare

@@ -14,9 +14,9 @@ import (
 // parallelLists is how many lists are requested in parallel if there is more than one page.
 const parallelLists = 32
 
-// EachShard calls visit with the keys of all given shards, which must be sorted, page by page.
-// Usually the first call lists everything, and the rest is listed in parallel. Shards are only
-// left out if ctx ends.
+// EachShard calls visit with the keys of all given shards, page by page. The shards must be sorted.
+// Usually the first request lists everything; any remaining shards are listed in parallel. Shards
+// are omitted only if ctx ends.
 func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
 	page := func(shards []int) (rest []int) {
 		found, rest := w.listShards(ctx, shards)
@@ -41,8 +41,8 @@ func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found ma
 	panics.Raise(listings.Wait()) // the only error; the keys are incomplete then
 }
 
-// listShards lists the keys of the first shard, and of those after it that are in the same page;
-// rest are the others. It finds nothing only if ctx ends.
+// listShards lists the keys of the first shard and of the following shards in the same page. It
+// returns the remaining shards in rest. found is empty only if ctx ends.
 func (w *Store) listShards(ctx context.Context, shards []int) (found map[int][]storage.Listed, rest []int) {
 	keys, err := w.listVersions(ctx, "shards/", ShardFolder(shards[0]))
 	if err != nil {

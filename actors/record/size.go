@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// recordReserve is the space in a record for what is not known when it is created, in bytes:
-// history, errors, responses and URLs. Each part needs partRecord more.
+// recordReserve is the number of bytes reserved in a record for data that is unknown at its
+// creation: history, errors, responses and URLs. Each part needs another partRecord bytes.
 const (
 	recordReserve = 1<<20 + 512<<10
 	partRecord    = 40

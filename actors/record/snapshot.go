@@ -12,7 +12,7 @@ import (
 // Snapshot is a copy of a transfer at one time.
 type Snapshot struct {
 	State transfer.State
-	// Node and Epoch are those of its owner.
+	// Node and Epoch identify the transfer's owner.
 	Node  string
 	Epoch uint64
 	// Sequence counts the writes of the record.

@@ -109,7 +109,7 @@ func decodeSuspicion(b *recordpb.Suspicion) transfer.Suspicion {
 	return transfer.Suspicion{Deaths: int(b.GetDeaths()), Bytes: b.GetBytes(), OnTrial: b.GetOnTrial()}
 }
 
-// shownURL is a URL as it may be shown, "" for none.
+// shownURL returns a URL in the form that may be displayed, or "" if there is no URL.
 func shownURL(url string) string {
 	if url == "" {
 		return ""
@@ -175,7 +175,7 @@ func EncodeError(e *errcode.Error) *recordpb.Error {
 	}
 }
 
-// decodeState is the inverse of encodeState, but for Traits.
+// decodeState is the inverse of encodeState, except for Traits.
 func decodeState(b *recordpb.Transfer, secret *recordpb.Secret) *transfer.State {
 	s := &transfer.State{
 		Spec:  decodeSpec(b.GetSpec(), secret),
@@ -242,7 +242,7 @@ func decodeSpec(b *recordpb.Spec, secret *recordpb.Secret) request.Spec {
 	s.SourceAccount, s.DestinationAccount = decodeAccount(b.GetSourceAccount()), decodeAccount(b.GetDestinationAccount())
 	s.Declared = decodeChecksum(b.GetDeclaredChecksum())
 	if s.Direction == request.Upload {
-		// Without the secret it is what may be shown of it.
+		// Without the secret, use the redacted destination.
 		s.Destination = cmp.Or(secret.GetDestination(), b.GetShownDestination())
 	}
 	s.Outgoing = decodeOutgoing(secret.GetOutgoing())

@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ErrFenced means that another owner has the record. The caller must stop at once and delete nothing.
+// ErrFenced means that another owner has the record. The caller must stop immediately and delete
+// nothing.
 var ErrFenced = errors.New("another owner has the record")
 
 // Meter counts writes of records.
@@ -60,8 +61,8 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 	}
 }
 
-// Delete deletes a record, and retries as Write does. The record already says that it will be
-// deleted, so only its owner writes it.
+// Delete deletes a record, and retries as Write does. The record is already marked for deletion, so
+// only its owner writes it.
 func (w *Store) Delete(ctx context.Context, key string, version storage.Version) error {
 	for failures := 1; ; failures++ {
 		began := time.Now()
@@ -151,9 +152,9 @@ func (w *Store) Read(ctx context.Context, id string) (*Transfer, *errcode.Error)
 	return r, nil
 }
 
-// readError converts an error of the state store that says nothing about the record itself. Such
-// an error is temporary for the record, also if the store denies access or rejects the request:
-// an operator repairs that, and the transfer has not failed.
+// readError converts a state store error that is unrelated to the record itself. Such an error is
+// temporary for the record, even if the store denies access or rejects the request: an operator can
+// repair the store, and the transfer has not failed.
 func readError(key string, err error) *errcode.Error {
 	e := StoreError(err)
 	if storage.KindOf(err) != "" && storage.ValidKey(key) {

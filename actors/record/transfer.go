@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// A record is written in the oldest format whose readers act correctly on it. A node that does not
+// A record is written in the oldest format whose readers handle it correctly. A node that does not
 // know the format leaves the record to a node that does.
 const (
 	// Format is the format of most records, which all nodes of a cluster must know.
@@ -28,9 +28,9 @@ const (
 	// formatSealedMembers is the format of an open completion group that names its members. Older
 	// versions would look for markers of the members.
 	formatSealedMembers = 2
-	// formatFileServers is the format of records on which readers of format 2 would act wrongly.
+	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
-	// NewestFormat is the format of records on which readers of format 3 would act wrongly.
+	// NewestFormat is the format of records that readers of format 3 would handle incorrectly.
 	NewestFormat = 4
 )
 
@@ -55,8 +55,8 @@ func formatOf(body proto.Message) uint32 {
 	return Format
 }
 
-// stored is the common part of all records, as read or last written: the version for the next
-// write, empty if there is none, and the envelope, whose unknown fields are kept.
+// stored is the common part of all records, as read or last written. It holds the version for the
+// next write, which is empty if there is none, and the envelope, whose unknown fields are kept.
 type stored struct {
 	Key      string
 	Version  storage.Version
@@ -68,7 +68,7 @@ func (r *stored) ETag() string {
 	return fmt.Sprintf("%d-%d", r.Envelope.GetEpoch(), r.Envelope.GetSequence())
 }
 
-// OpenEnvelope decodes and checks the envelope of a record. Its error has no content of the
+// OpenEnvelope decodes and checks the envelope of a record. Its error contains no data from the
 // record.
 func OpenEnvelope(raw []byte) (*recordpb.Envelope, error) {
 	env := &recordpb.Envelope{}
@@ -134,8 +134,7 @@ func (r *stored) Wrote(env *recordpb.Envelope, v storage.Version) {
 type Transfer struct {
 	stored
 	Body *recordpb.Transfer
-	// Secret is what Body.Sealed holds; sealing is repeated only when it
-	// changes.
+	// Secret is the decrypted form of Body.Sealed. It is sealed again only when it changes.
 	Secret *recordpb.Secret
 }
 
@@ -144,7 +143,7 @@ func NewTransfer(id string) *Transfer {
 	return &Transfer{stored: stored{Key: TransferKey(id), Envelope: &recordpb.Envelope{}}, Body: &recordpb.Transfer{}}
 }
 
-// parseTransfer checks and decodes a record. Its error has no content of the record.
+// parseTransfer checks and decodes a record. Its error contains no data from the record.
 func parseTransfer(rec storage.Record, sealer Sealer) (*Transfer, error) {
 	r := NewTransfer(IDOfKey(rec.Key))
 	r.Key = rec.Key
@@ -216,7 +215,7 @@ func (r *Transfer) Snapshot() *Snapshot {
 	return snap
 }
 
-// Identify sets the owner and the write of a snapshot.
+// Identify sets the fields of a snapshot that identify the owner and the record's last write.
 func (r *Transfer) Identify(snap *Snapshot) {
 	snap.Node, snap.Epoch, snap.Sequence = r.Envelope.GetOwner().GetNode(), r.Envelope.GetEpoch(), r.Envelope.GetSequence()
 	snap.ETag = r.ETag()

@@ -72,7 +72,8 @@ func WarmSetNotFound(name string) *errcode.Error {
 	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set named " + namespace.Plain(name)}
 }
 
-// OpenWarmSet decodes a warm set. Into receives the message, with the fields of later versions.
+// OpenWarmSet decodes a warm set. It stores the message, including the fields of later versions, in
+// into.
 func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, sealer Sealer) (warm.State, error) {
 	plain, err := sealer.Open(WarmPrefix+name, body.GetSealed())
 	if err != nil {
@@ -197,8 +198,8 @@ func decodeWarmVersion(m *recordpb.WarmVersion) warm.Version {
 	}
 }
 
-// SameWarmSet reports whether two specs ask for the same. A webhook without a secret stands for
-// one with any.
+// SameWarmSet reports whether two specs are equivalent. A webhook without a secret matches a
+// webhook with any secret.
 func SameWarmSet(a, b *warm.Spec) bool {
 	x, y := &recordpb.WarmState{}, &recordpb.WarmState{}
 	plain := [2]warm.Spec{*a, *b}

@@ -15,10 +15,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// Between nodes a transfer travels in the form of its record: secrets are
-// sealed under the key that all nodes have, and never part of what is shown.
+// A transfer is sent between nodes in the format of its record. Secrets are sealed with the key
+// that all nodes share, and are never part of the displayed fields.
 
-// EncodeNew is the form in which a new transfer travels to its owner.
+// EncodeNew encodes a new transfer for sending to its owner.
 func EncodeNew(s *transfer.State, sealer Sealer) (*recordpb.Transfer, error) {
 	out := &recordpb.Transfer{}
 	encodeState(out, s)
@@ -59,7 +59,7 @@ func openSecret(sealed []byte, id string, sealer Sealer) (*recordpb.Secret, erro
 	return secret, nil
 }
 
-// EncodeCommand is the form of a command.
+// EncodeCommand encodes a command for sending to another node.
 func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterpb.CommandCall, error) {
 	c := &clusterpb.CommandCall{Id: id, Etag: etag}
 	switch ev := ev.(type) {
@@ -178,8 +178,8 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 	return ev, nil
 }
 
-// EncodeSnapshot is what users may see of a transfer. What of an upload is sealed
-// even so includes the answer of its server, if that is wanted.
+// EncodeSnapshot encodes the part of a transfer that users may see. Some of an upload's fields are
+// sealed nevertheless; they include the server's response if answer is set.
 func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state := s.State
 	ranges := state.Gen.Ledger.Ranges()
@@ -193,7 +193,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	}
 	encodeState(out.Transfer, &state)
 	if state.Spec.Direction == request.Upload {
-		// One that cannot be sealed is shown without it.
+		// If sealing fails, the upload is shown without its sealed fields.
 		out.Transfer.Sealed, _ = sealSecret(shownSecret(&state, answer), state.Spec.ID, sealer)
 	}
 	for _, m := range state.Spec.Mirrors {
@@ -205,8 +205,7 @@ func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot
 	return out
 }
 
-// DecodeSnapshot is the inverse of EncodeSnapshot, as far as there is one: each
-// range stands as one part.
+// DecodeSnapshot is the approximate inverse of EncodeSnapshot: each range becomes one part.
 func DecodeSnapshot(w *clusterpb.Snapshot, sealer Sealer) *Snapshot {
 	secret := &recordpb.Secret{}
 	if sealed := w.GetTransfer().GetSealed(); len(sealed) > 0 {

@@ -15,21 +15,21 @@ import (
 type accepted struct {
 	*history.Call
 	at time.Duration
-	// shown is what the API showed last, nil for nothing; ended is when a terminal
-	// status was first seen, 0 for never.
+	// shown is the last state that the API showed, or nil. ended is when a terminal status was
+	// first seen, 0 for never.
 	shown *history.Transfer
 	ended time.Duration
-	// deleted tells that its user removed it, or may have; canceled that its user
-	// asked for that.
+	// deleted is set if the user deleted the transfer or may have. canceled is set if the user
+	// requested cancellation.
 	deleted, canceled bool
-	// missing is when the API said that there is no such transfer, 0 for never.
+	// missing is when the API reported that the transfer does not exist, 0 for never.
 	missing time.Duration
 }
 
-// doomed tells that a transfer has to fail.
+// doomed reports whether a transfer is expected to fail.
 func (a *accepted) doomed() bool { return a.Size < 0 || a.Expect != "" }
 
-// acceptedTransfers are all that were acknowledged, by id, with what was seen of them.
+// acceptedTransfers returns all acknowledged transfers by id, with the observations about them.
 func (v *view) acceptedTransfers() map[string]*accepted {
 	all := map[string]*accepted{}
 	for _, e := range v.Calls {
@@ -63,7 +63,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 	return all
 }
 
-// nothingLost is S1.
+// nothingLost checks promise S1.
 func nothingLost(v *view) Result {
 	var r Result
 	for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
@@ -77,7 +77,7 @@ func nothingLost(v *view) Result {
 	return r.of(len(v.accepted), "accepted transfers")
 }
 
-// allComplete is L1.
+// allComplete checks promise L1.
 func allComplete(v *view) Result {
 	var r Result
 	judged := 0
@@ -97,7 +97,7 @@ func allComplete(v *view) Result {
 	return r.of(judged, "transfers that had to complete")
 }
 
-// doomedFail is L2.
+// doomedFail checks promise L2.
 func doomedFail(v *view) Result {
 	var r Result
 	judged := 0
@@ -113,8 +113,7 @@ func doomedFail(v *view) Result {
 	return r.of(judged, "transfers that cannot succeed")
 }
 
-// judgeable are the accepted transfers whose end is not the work of their user, in
-// the order of their ids.
+// judgeable yields the accepted transfers that their user did not end, in id order.
 func (v *view) judgeable() iter.Seq2[string, *accepted] {
 	return func(yield func(string, *accepted) bool) {
 		for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
@@ -129,10 +128,10 @@ func (v *view) judgeable() iter.Seq2[string, *accepted] {
 	}
 }
 
-// code is what a stable code looks like.
+// code matches a stable error code.
 var code = regexp.MustCompile(`^[a-z][a-z0-9_]*(\.[a-z0-9_]+)+$`)
 
-// errorsHaveCodes is S8.
+// errorsHaveCodes checks promise S8.
 func errorsHaveCodes(v *view) Result {
 	var r Result
 	calls, failed := 0, 0

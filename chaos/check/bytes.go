@@ -7,8 +7,8 @@ import (
 	"godwit/chaos/history"
 )
 
-// bytesRight is S2: what a completed transfer has left was read to its end and is
-// its origin's content, of one generation.
+// bytesRight checks promise S2: the result of a completed transfer was read in full and equals one
+// generation of the origin's content.
 func bytesRight(v *view) Result {
 	served := map[string]map[int]bool{}
 	for _, e := range v.Serves {
@@ -45,8 +45,8 @@ func bytesRight(v *view) Result {
 	return r.of(judged, "results that were read to their end")
 }
 
-// neverPartial is S7: whoever reads a result while it is made sees nothing, or
-// all of it.
+// neverPartial checks promise S7: a reader of a result that is being written sees either nothing or
+// the whole result.
 func neverPartial(v *view) Result {
 	var r Result
 	for _, e := range v.Looks {

@@ -1,10 +1,8 @@
-// Package check owns the verdict on a chaos run: what is promised, and how a
-// history tells whether it was kept.
+// Package check judges a chaos run. It defines the promises and checks them against a history.
 //
-// Each promise is a row of [All] with a function over a history. A function
-// that finds nothing because the history does not hold what it needs says so:
-// then the promise is not judged, which is not the same as held. It never looks
-// at a cluster, only at what was written down.
+// Each promise is a row of [All] with a function over a history. If the history lacks the events
+// that a function needs, the promise is reported as not judged, which differs from held. The
+// package reads only the history, never a cluster.
 package check
 
 import (
@@ -16,17 +14,17 @@ import (
 
 // Check is a promise.
 type Check struct {
-	// ID begins with "S" for what must never happen, and with "L" for what must
-	// happen in the end.
+	// ID begins with "S" for a safety promise (must never happen) and with "L" for a liveness
+	// promise (must eventually happen).
 	ID string
-	// Promise says it in a sentence.
+	// Promise states the promise in one sentence.
 	Promise string
 	judge   func(*view) Result
 }
 
-// Result is what a promise was held against and what broke it.
+// Result holds the scope of a check and the violations that it found.
 type Result struct {
-	// Judged says what was looked at, "" for nothing.
+	// Judged describes the checked items, or is "" if there were none.
 	Judged     string
 	Violations []Violation
 }
@@ -37,7 +35,7 @@ type Violation struct {
 	At time.Duration
 	// Subject is the record, transfer, group or node that it happened to.
 	Subject string
-	// Text tells it to a person.
+	// Text is a human-readable description.
 	Text string
 }
 
@@ -47,7 +45,8 @@ func (r *Result) violate(at time.Duration, subject, format string, args ...any) 
 	r.Violations = append(r.Violations, Violation{At: at, Subject: subject, Text: fmt.Sprintf(format, args...)})
 }
 
-// of says against how many things the promise was held; against none is not judged.
+// of records how many things the promise was checked against. With a count of 0, the promise is not
+// judged.
 func (r Result) of(count int, things string) Result {
 	if count > 0 {
 		r.Judged = fmt.Sprintf("%d %s", count, things)
@@ -55,23 +54,24 @@ func (r Result) of(count int, things string) Result {
 	return r
 }
 
-// State is what became of a promise.
+// State is the outcome of checking a promise.
 type State string
 
-// The states. A promise of which nothing was judged is NotJudged.
+// The states. A promise is NotJudged if there was nothing to check.
 const (
 	Held      State = "held"
 	NotJudged State = "not judged"
 	Violated  State = "violated"
 )
 
-// Verdict is a promise with what became of it.
+// Verdict is a promise with the result of its check.
 type Verdict struct {
 	Check
 	Result
 }
 
-// State is Violated, Held when something was judged, or NotJudged.
+// State returns Violated if there are violations, Held if something was checked, and NotJudged
+// otherwise.
 func (v Verdict) State() State {
 	switch {
 	case len(v.Violations) > 0:
@@ -82,7 +82,7 @@ func (v Verdict) State() State {
 	return Held
 }
 
-// Judge holds a history against all promises.
+// Judge checks all promises against a history.
 func Judge(h *history.History) []Verdict {
 	v := newView(h)
 	var all []Verdict

@@ -6,12 +6,12 @@ import (
 	"godwit/chaos/history"
 )
 
-// overlap is how long an origin may serve two members of a serialized group at once:
-// it learns of the end of a connection when it writes.
+// overlap is how long an origin may serve two members of a serialized group concurrently. An origin
+// notices a closed connection only when it writes.
 const overlap = time.Second
 
-// oneByOne is S10. Only kills may strike meanwhile: a node that stands still or is cut
-// off keeps its connections.
+// oneByOne checks promise S10. It applies only while kills are the only faults, because a frozen or
+// partitioned node keeps its connections.
 func oneByOne(v *view) Result {
 	var r Result
 	judged := 0
@@ -31,8 +31,8 @@ func oneByOne(v *view) Result {
 	return r.of(judged, "answers of origins")
 }
 
-// disturbed tells whether a fault struck between two moments after which an origin may
-// still be sending to nobody: any but the kill of a process.
+// disturbed reports whether a fault other than a process kill occurred between from and to. After
+// such a fault, an origin may still be sending on an abandoned connection.
 func (v *view) disturbed(from, to time.Duration) bool {
 	for _, f := range v.Faults {
 		killed := f.Fault.Is(history.FaultKill) && !f.Fault.Is(history.FaultMachine)
@@ -43,7 +43,8 @@ func (v *view) disturbed(from, to time.Duration) bool {
 	return false
 }
 
-// oneEffect is S5: who knows the ids of webhooks does the task of a group once.
+// oneEffect checks promise S5: a receiver that deduplicates by webhook id executes the task of a
+// group once.
 func oneEffect(v *view) Result {
 	var r Result
 	ids := map[string]string{}
@@ -65,7 +66,7 @@ func oneEffect(v *view) Result {
 	return r.of(len(v.Deliveries), "deliveries")
 }
 
-// delivered is L3.
+// delivered checks promise L3.
 func delivered(v *view) Result {
 	taken := map[string]bool{}
 	for _, e := range v.Deliveries {
@@ -89,8 +90,8 @@ func delivered(v *view) Result {
 	return r.of(len(last), "completion groups")
 }
 
-// terminalStays is S6: in what the API shows, and at destinations. Records are
-// S3's.
+// terminalStays checks promise S6 in API responses and at destinations. Promise S3 covers the
+// records.
 func terminalStays(v *view) Result {
 	var r Result
 	over := map[string]*history.Event{} // the first that showed it completed or canceled
@@ -100,7 +101,8 @@ func terminalStays(v *view) Result {
 		case known == nil && (t.Status == "COMPLETED" || t.Status == "CANCELED"):
 			over[t.ID] = e
 		case known != nil && t.Final && known.Transfer.Status != t.Status:
-			// Only at the end: a node that was paused may say for a moment what it knew.
+			// Check only at the end, because a node that was paused may briefly report a stale
+			// state.
 			r.violate(e.At, t.ID, "it is %s at the end, it was %s at %.3f s", t.Status, known.Transfer.Status, known.At.Seconds())
 		}
 	}

@@ -1,6 +1,6 @@
 package check
 
-// staysUp is L4.
+// staysUp checks promise L4.
 func staysUp(v *view) Result {
 	var r Result
 	lives := 0
@@ -18,7 +18,7 @@ func staysUp(v *view) Result {
 	return r.of(lives, "lives of nodes")
 }
 
-// withinMemory is S9.
+// withinMemory checks promise S9.
 func withinMemory(v *view) Result {
 	var r Result
 	for _, e := range v.Samples {

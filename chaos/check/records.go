@@ -9,12 +9,11 @@ import (
 	"godwit/chaos/history"
 )
 
-// view is a history with what several promises need of it.
+// view is a history with derived data that several checks share.
 type view struct {
 	*history.History
 	accepted map[string]*accepted
-	// written are the writes to each record that the store has carried out, in their
-	// order, by key.
+	// written has the writes that the store executed, in order, by record key.
 	written map[string][]*history.Event
 }
 
@@ -22,7 +21,7 @@ func newView(h *history.History) *view {
 	v := &view{History: h, written: map[string][]*history.Event{}}
 	v.accepted = v.acceptedTransfers()
 	for _, e := range h.Stores {
-		// Nodes put a store to trials under other keys.
+		// Nodes use other keys to probe a store.
 		if s := e.Store; s.Record && s.Status/100 == 2 && (s.Op == "put" || s.Op == "delete") && strings.HasPrefix(s.Key, "shards/") {
 			v.written[s.Key] = append(v.written[s.Key], e)
 		}
@@ -33,15 +32,15 @@ func newView(h *history.History) *view {
 	return v
 }
 
-// idOf is what a key ends with: the id of a transfer, group or task.
+// idOf returns the last segment of a key, which is the id of a transfer, group or task.
 func idOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
 
-// terminal tells that a transfer, by its phase or status, has ended.
+// terminal reports whether a phase or status means that a transfer has ended.
 func terminal(phase string) bool {
 	return phase == "COMPLETED" || phase == "FAILED" || phase == "CANCELED"
 }
 
-// oneOwner is S3.
+// oneOwner checks promise S3.
 func oneOwner(v *view) Result {
 	var r Result
 	for key, writes := range v.written {
@@ -107,8 +106,8 @@ func Measures(h *history.History) []Measure {
 	return slices.DeleteFunc([]Measure{takeover, machine, ready, again}, func(m Measure) bool { return len(m.Values) == 0 })
 }
 
-// takeovers are how many seconds after the death of a node each transfer that it
-// was running was written by an owner that began later.
+// takeovers returns, for each transfer that a node was running when it died, the seconds until a
+// later owner wrote the transfer's record.
 func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 	for _, writes := range v.written {
 		next := slices.IndexFunc(writes, func(e *history.Event) bool { return e.At > at })
@@ -123,5 +122,5 @@ func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 	return took
 }
 
-// bytesOf is a count of bytes for a person.
+// bytesOf formats a byte count for display.
 func bytesOf(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/mib) }

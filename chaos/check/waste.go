@@ -7,29 +7,30 @@ import (
 	"godwit/chaos/history"
 )
 
-// spilled is how many bytes one transfer may cost an origin for nothing, without
-// any fault: what lies in the buffers of a connection that ends before its
-// answer does, because others fetched the rest.
+// spilled is how many extra bytes an origin may serve for one transfer without any fault. They are
+// in the buffers of a connection that is closed mid-response because other connections fetched the
+// rest.
 const spilled = 8 * mib
 
-// fetched is what a transfer cost its origin.
+// fetched describes the load that a transfer put on its origin.
 type fetched struct {
 	*accepted
-	// bytes were served in so many generations of content.
+	// bytes is the number of bytes served; generations has the content generations that they came
+	// from.
 	bytes       int64
 	generations map[int]bool
-	// broken counts the answers that the origin cut off on purpose and the parts
-	// that the store refused, faults those that struck the transfer, afresh those
-	// of them that cost everything, pauses what its user did.
+	// broken counts the responses that the origin aborted on purpose and the parts that the store
+	// rejected. faults counts the faults that affected the transfer, afresh the faults that forced
+	// a restart from the beginning, and pauses the user's pauses.
 	broken, faults, afresh, pauses int
 }
 
 // extra is how many bytes were fetched more than once.
 func (f *fetched) extra() int64 { return max(f.bytes-f.Size, 0) }
 
-// explained is how many of them have a cause.
+// explained returns how many extra bytes have a known cause.
 func (f *fetched) explained(run history.Run) int64 {
-	// It may change owners without a fault, as when a node joins.
+	// A transfer may change owners without a fault, for example when a node joins.
 	causes := f.faults + f.pauses
 	if f.shown != nil {
 		causes = max(f.faults, int(f.shown.Epoch)-1) + f.pauses
@@ -88,7 +89,7 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 	return all
 }
 
-// boundedWaste is S4.
+// boundedWaste checks promise S4.
 func boundedWaste(v *view) Result {
 	all := v.fetchedTransfers()
 	var r Result

@@ -1,7 +1,6 @@
-// Package history owns what is known of a chaos run: everything that happened,
-// as a list of events on one clock. The harness holds origins, the way to the
-// store, receivers, clients and nemeses in one process, and writes their events
-// down; package check judges them.
+// Package history records a chaos run as a list of events on one clock. The harness runs origins,
+// the store proxy, receivers, clients and nemeses in one process and records their events; package
+// check judges them.
 package history
 
 import (
@@ -12,12 +11,12 @@ import (
 // Event is one thing that happened, a line of a history. Exactly one of the
 // pointers is set.
 type Event struct {
-	// At is when it began, End when its outcome was known, both since the run
-	// began. End is 0 where that is the same moment, or never came.
+	// At is when the event began and End is when its outcome was known, both relative to the start
+	// of the run. End is 0 if it equals At or the outcome was never known.
 	At  time.Duration `json:"at"`
 	End time.Duration `json:"end,omitempty"`
-	// Node is who acted or was acted upon, "" for the harness; Life counts the
-	// processes that ran under that name, from 1; 0 is unknown.
+	// Node is the node that acted or was affected, "" for the harness. Life numbers the processes
+	// that ran under that name, from 1; 0 means unknown.
 	Node string `json:"node,omitempty"`
 	Life int    `json:"life,omitempty"`
 
@@ -35,15 +34,14 @@ type Event struct {
 	Finding  *Finding  `json:"finding,omitempty"`
 }
 
-// Run is the first event: what was run, so that it can be run again.
+// Run is the first event. It holds the parameters needed to repeat the run.
 type Run struct {
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`
 	Store    string `json:"store"`
-	// Waste is how many bytes one fault may make one transfer fetch again, PartSize
-	// what a connection that breaks may cost, Memory the most resident bytes of a
-	// node.
+	// Waste is how many bytes one transfer may fetch again per fault, and PartSize how many per
+	// broken connection. Memory is the maximum resident memory of a node, in bytes.
 	Waste    int64 `json:"waste"`
 	PartSize int64 `json:"partSize"`
 	Memory   int64 `json:"memory"`
@@ -54,34 +52,34 @@ type Run struct {
 // Fault is something that a nemesis did. It lasts from At to End of its event,
 // which is written when it is over.
 type Fault struct {
-	// Kind is the nemesis: "kill", "stop", "cut", "store.unavailable" and so on,
-	// or one of those that checkers know.
+	// Kind is the kind of the nemesis, such as "kill", "stop", "cut" or "store.unavailable", or one
+	// of the kinds that checks know.
 	Kind string `json:"kind"`
-	// Nodes are those that it struck, none for a fault of a server.
+	// Nodes are the affected nodes; empty for a fault of a server.
 	Nodes []string `json:"nodes,omitempty"`
-	// Detail tells a person more.
+	// Detail is a human-readable description.
 	Detail string `json:"detail,omitempty"`
 	// Struck are the transfers that may have lost parts in flight.
 	Struck []string `json:"struck,omitempty"`
-	// Graceful tells that nothing may be lost by it: a drain, a planned restart.
+	// Graceful marks a fault that must not lose anything, such as a drain or a planned restart.
 	Graceful bool `json:"graceful,omitempty"`
-	// Afresh tells that those who were struck begin again at byte 0: their upload
-	// is gone.
+	// Afresh means that the affected transfers restart at byte 0, because their uploads are gone.
 	Afresh bool `json:"afresh,omitempty"`
 }
 
-// The kinds of faults that checks know. A kind may go on after a dot: "kill.all"
-// is a "kill".
+// The kinds of faults that checks know. A kind may have a subkind after a dot: "kill.all" is a
+// "kill".
 const (
 	// FaultKill ends a process without warning.
 	FaultKill = "kill"
-	// FaultMachine has a machine disappear: nothing refuses connections to its address.
+	// FaultMachine makes a machine disappear, so that connections to its address are not even
+	// refused.
 	FaultMachine = "kill.machine"
-	// FaultRestart ends a node in good order, and starts it again.
+	// FaultRestart stops a node gracefully and starts it again.
 	FaultRestart = "restart"
 )
 
-// Is tells whether the fault is of a kind, or of one below it.
+// Is reports whether the fault has the given kind or a subkind of it.
 func (f *Fault) Is(kind string) bool {
 	return f.Kind == kind || strings.HasPrefix(f.Kind, kind+".")
 }
@@ -97,8 +95,8 @@ const (
 type Process struct {
 	// Step is StepStart, StepReady or StepEnd.
 	Step string `json:"step"`
-	// Code is the exit code of one that ended, -1 when a signal ended it. Wanted
-	// tells that the harness ended it.
+	// Code is the exit code, or -1 if a signal ended the process. Wanted is set if the harness
+	// ended the process.
 	Code   int  `json:"code,omitempty"`
 	Wanted bool `json:"wanted,omitempty"`
 }
@@ -109,25 +107,24 @@ type Call struct {
 	// "completion.create", "completion.enable", "drain".
 	Op string `json:"op"`
 	ID string `json:"id,omitempty"`
-	// Outcome is OK, Refused when the answer says that it did not happen, or
-	// Unknown.
+	// Outcome is OK, Refused if the response shows that the call had no effect, or Unknown.
 	Outcome Outcome `json:"outcome"`
 	// Code is the stable code of an error.
 	Code string `json:"code,omitempty"`
-	// Status is that of the transfer in the answer.
+	// Status is the transfer's status in the response.
 	Status string `json:"status,omitempty"`
-	// Group is the transfer group of a created transfer, Size what its origin has, -1
-	// for one that must fail.
+	// Group is the transfer group of a created transfer. Size is the content size at the origin, or
+	// -1 for a transfer that must fail.
 	Group string `json:"group,omitempty"`
 	Size  int64  `json:"size,omitempty"`
-	// Expect is the code that one fails with that must fail, "" for any.
+	// Expect is the error code of a transfer that must fail, "" for any code.
 	Expect string `json:"expect,omitempty"`
-	// Whole tells that the origin knows no ranges, so that each interruption costs
-	// everything.
+	// Whole is set if the origin does not support ranges, so that each interruption restarts the
+	// download.
 	Whole bool `json:"whole,omitempty"`
 }
 
-// Outcome is what is known of a call.
+// Outcome is the known result of a call.
 type Outcome string
 
 // The outcomes.
@@ -143,7 +140,7 @@ type Store struct {
 	// "upload.complete", "upload.abort", "upload.list".
 	Op  string `json:"op"`
 	Key string `json:"key"`
-	// Record tells that Key is one of the state store, not of a result.
+	// Record is set if Key belongs to the state store rather than to a result.
 	Record      bool   `json:"record,omitempty"`
 	Upload      string `json:"upload,omitempty"`
 	Part        int    `json:"part,omitempty"`
@@ -151,14 +148,14 @@ type Store struct {
 	IfNoneMatch string `json:"ifNoneMatch,omitempty"`
 	ETag        string `json:"etag,omitempty"`
 	Size        int64  `json:"size,omitempty"`
-	// Status is what the store answered, 0 when it was never asked; Told what
-	// the node was told, 0 when it got no answer.
+	// Status is the store's response status, 0 if the request did not reach the store. Told is the
+	// status that the node received, 0 if it got no response.
 	Status int `json:"status,omitempty"`
 	Told   int `json:"told,omitempty"`
-	// Fault is what the proxy did, "" for nothing.
+	// Fault is the fault that the proxy injected, "" for none.
 	Fault string `json:"fault,omitempty"`
-	// What follows is of a record in the body; Phase is that of a transfer, Released
-	// tells that its owner gives it up.
+	// The following fields describe the record in the body. Phase is a transfer's phase, and
+	// Released is set if the owner releases the record.
 	Epoch       uint64 `json:"epoch,omitempty"`
 	Owner       string `json:"owner,omitempty"`
 	Incarnation string `json:"incarnation,omitempty"`
@@ -166,15 +163,15 @@ type Store struct {
 	Released    bool   `json:"released,omitempty"`
 }
 
-// Serve is an answer of an origin.
+// Serve is a response of an origin.
 type Serve struct {
 	ID         string `json:"id"`
 	Generation int    `json:"generation"`
 	Offset     int64  `json:"offset"`
-	// Bytes is how many were handed over.
+	// Bytes is the number of bytes sent.
 	Bytes  int64 `json:"bytes"`
 	Status int   `json:"status"`
-	// Fault is what the origin did on purpose, "" for nothing.
+	// Fault is the fault that the origin injected, "" for none.
 	Fault string `json:"fault,omitempty"`
 }
 
@@ -183,18 +180,18 @@ type Delivery struct {
 	Group   string `json:"group"`
 	Webhook string `json:"webhook"`
 	Attempt int    `json:"attempt"`
-	// Reply is "taken", "refused" or "dropped" (taken, and not answered).
+	// Reply is "taken", "refused" or "dropped" (accepted without a response).
 	Reply string `json:"reply"`
-	// Wrong says what is wrong with it, "" for nothing.
+	// Wrong describes a defect of the delivery, "" for none.
 	Wrong string `json:"wrong,omitempty"`
-	// Members are the states of the members that it speaks of.
+	// Members are the member states that the webhook reports.
 	Members map[string]string `json:"members,omitempty"`
 }
 
-// Look is a look at a destination by somebody who reads results.
+// Look is an observation of a destination by a reader of results.
 type Look struct {
 	ID string `json:"id"`
-	// There tells that something is; then Size, Generation and Wrong say what.
+	// There is set if the destination exists. Size, Generation and Wrong then describe it.
 	There      bool   `json:"there"`
 	Size       int64  `json:"size,omitempty"`
 	Generation int    `json:"generation,omitempty"`
@@ -203,7 +200,7 @@ type Look struct {
 	Final bool `json:"final,omitempty"`
 }
 
-// Sample is what a node's process takes at a moment.
+// Sample is the resource usage of a node's process at one moment.
 type Sample struct {
 	// Resident is in bytes.
 	Resident int64 `json:"resident"`
@@ -218,7 +215,7 @@ type Transfer struct {
 	Generation uint64 `json:"generation,omitempty"`
 	Done       int64  `json:"done,omitempty"`
 	Code       string `json:"code,omitempty"`
-	// Final is the last one at the end of the run.
+	// Final marks the last observation, at the end of the run.
 	Final bool `json:"final,omitempty"`
 }
 
@@ -228,16 +225,15 @@ type Group struct {
 	Status  string   `json:"status"`
 	Members []string `json:"members,omitempty"`
 	Task    string   `json:"task,omitempty"`
-	// TaskStatus is that of its task, Attempts how often it was tried.
+	// TaskStatus is the status of the group's task, and Attempts is the task's number of attempts.
 	TaskStatus string `json:"taskStatus,omitempty"`
 	Attempts   int    `json:"attempts,omitempty"`
 	Final      bool   `json:"final,omitempty"`
 }
 
-// Finding is something that the harness itself saw and that is no event of
-// another kind, as a line of a log.
+// Finding is an observation of the harness that fits no other kind of event, such as a log line.
 type Finding struct {
 	Text string `json:"text"`
-	// Wrong tells that it breaks a promise.
+	// Wrong is set if the finding violates a promise.
 	Wrong bool `json:"wrong,omitempty"`
 }

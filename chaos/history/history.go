@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-// History is everything that happened in a run. What it hands out belongs to it
-// and is not to be changed.
+// History holds all events of a run. Callers must not modify the values that it returns.
 type History struct {
-	// Run is what was run, zero when the history does not say.
+	// Run holds the parameters of the run, or is zero if the history has none.
 	Run Run
-	// Events are all of them, in the order in which they began.
+	// Events holds all events, ordered by start time.
 	Events []Event
 	// The events of each kind, in the same order. Faults too are listed when
 	// they began.
@@ -27,17 +26,17 @@ type Life struct {
 	Node string
 	// Number counts the lives of that node, from 1.
 	Number int
-	// Start, Ready and End are when it was started, could be used and had ended;
-	// Ready is 0 when it never was. Ended is false for one that was left running,
-	// whose End is that of the history.
+	// Start, Ready and End are when the process started, became ready and ended. Ready is 0 if it
+	// never became ready. For a process that was left running, Ended is false and End is the end of
+	// the history.
 	Start, Ready, End time.Duration
 	Ended             bool
-	// Code and Wanted are as in [Process], of its end.
+	// Code and Wanted describe the end of the process, as in [Process].
 	Code   int
 	Wanted bool
 }
 
-// New makes a history of events in any order. It takes the slice.
+// New creates a history from events in any order. It takes ownership of the slice.
 func New(events []Event) *History {
 	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	h := &History{Events: events, lives: map[string][]Life{}}
@@ -79,7 +78,7 @@ func (h *History) file(e *Event) {
 	}
 }
 
-// live makes lives of the steps of processes.
+// live builds the Life values from the process events.
 func (h *History) live() {
 	end := h.End()
 	for _, e := range h.Processes {
@@ -115,7 +114,7 @@ func (e *Event) Until() time.Duration { return max(e.At, e.End) }
 // Nodes are the names of all nodes that had a life, sorted.
 func (h *History) Nodes() []string { return slices.Sorted(maps.Keys(h.lives)) }
 
-// Lives are those of a node, in their order.
+// Lives returns the lives of a node, in order.
 func (h *History) Lives(node string) []Life { return h.lives[node] }
 
 // LifeAt is the life of a node at a moment, nil when it had none.

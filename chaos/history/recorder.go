@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// Recorder collects events as they happen, and writes each to a file, a line of
-// JSON, for people who look for what went wrong. It may be used by many at once. A
-// nil Recorder records nothing.
+// Recorder collects events as they happen, and writes each to a file as a line of JSON, for
+// debugging. It is safe for concurrent use. A nil Recorder records nothing.
 type Recorder struct {
 	began time.Time
 
@@ -21,8 +20,8 @@ type Recorder struct {
 	failed error // the first, after which nothing is written
 }
 
-// Create makes the file and records what is run. All times are relative to this
-// moment.
+// Create creates the file and records the parameters of the run. All times are relative to this
+// call.
 func Create(path string, run Run) (*Recorder, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -41,7 +40,7 @@ func (r *Recorder) Now() time.Duration {
 	return time.Since(r.began)
 }
 
-// Add records an event. One whose At is 0 happens now.
+// Add records an event. If its At is 0, the current time is used.
 func (r *Recorder) Add(e Event) {
 	if r == nil {
 		return

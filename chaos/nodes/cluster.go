@@ -29,18 +29,20 @@ type Options struct {
 	Binary string
 	// Folder holds everything that nodes and harness write.
 	Folder string
-	// Nodes are named n1, n2 and so on. One alone is told of no cluster.
+	// Nodes is the number of nodes, which are named n1, n2 and so on. A single node runs without a
+	// cluster.
 	Nodes int
-	// Store is the URL of the state store as the node with that number has it, and
-	// what it needs to reach it: each may have a way of its own, which can be disturbed.
+	// Store returns the state store URL for the node with the given number, and the environment
+	// needed to reach the store. Each node may have its own route, which can be disturbed
+	// separately.
 	Store func(number int) (url string, env []string)
-	// Seed makes the same decisions again. What processes do is not decided by it.
+	// Seed makes the decisions repeatable. It does not control the behavior of the processes.
 	Seed uint64
 	// Driver runs the nodes; nil runs them on loopback.
 	Driver Driver
-	// Recorder takes what happens to the nodes; nil records nothing.
+	// Recorder records the events of the nodes; nil records nothing.
 	Recorder *history.Recorder
-	// Logf tells progress; nil is silent.
+	// Logf logs progress; nil disables logging.
 	Logf func(format string, args ...any)
 }
 
@@ -54,8 +56,8 @@ type Cluster struct {
 	route *mathrand.Rand // which node is asked
 }
 
-// New starts all nodes and returns when they are ready. The caller
-// closes the cluster; it is to be closed after an error too, unless it is nil.
+// New starts all nodes and returns when they are ready. The caller must close a non-nil cluster,
+// even after an error.
 func New(ctx context.Context, opts Options) (*Cluster, error) {
 	if opts.Logf == nil {
 		opts.Logf = func(string, ...any) {}
@@ -95,8 +97,8 @@ func (c *Cluster) prepare() error {
 
 func (c *Cluster) keyFile() string { return filepath.Join(c.opts.Folder, "secrets.key") }
 
-// Add makes one more node, which the caller starts. Nodes that run already do
-// not know it until it has joined them.
+// Add creates another node, which the caller starts. Running nodes do not know the new node until
+// it joins them.
 func (c *Cluster) Add() (*Node, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -118,7 +120,7 @@ func (c *Cluster) Add() (*Node, error) {
 		return nil, err
 	}
 	c.nodes = append(c.nodes, n)
-	// All of the first nodes are told of each other.
+	// The initial nodes all know each other's addresses.
 	for _, other := range c.nodes {
 		if other.Process() == nil {
 			other.args = c.args(other)
@@ -127,7 +129,7 @@ func (c *Cluster) Add() (*Node, error) {
 	return n, nil
 }
 
-// args is the command line of a node; mu is held.
+// args returns the command line of a node. The caller must hold mu.
 func (c *Cluster) args(n *Node) []string {
 	args := []string{
 		"serve", "--name", n.Name, "--api-addr", n.API, "--state-store", n.state,
@@ -146,7 +148,7 @@ func (c *Cluster) args(n *Node) []string {
 	return append(args, c.opts.Driver.Args()...)
 }
 
-// Each does something with nodes at the same time.
+// Each calls do for the nodes concurrently.
 func (c *Cluster) Each(ctx context.Context, nodes []*Node, do func(*Node, context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, StartPatience)
 	defer cancel()
@@ -167,10 +169,10 @@ func (c *Cluster) Close() {
 // Files is the file root of all nodes.
 func (c *Cluster) Files() string { return Files(c.opts.Folder) }
 
-// Logf tells progress.
+// Logf logs progress.
 func (c *Cluster) Logf(format string, args ...any) { c.opts.Logf(format, args...) }
 
-// Nodes are all nodes, dead ones too.
+// Nodes returns all nodes, including dead ones.
 func (c *Cluster) Nodes() []*Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -187,7 +189,7 @@ func (c *Cluster) Node(name string) *Node {
 	return nil
 }
 
-// Live are the nodes that run and are not paused, in random order.
+// Live returns the nodes that are running and not paused, in random order.
 func (c *Cluster) Live() []*Node {
 	live := slices.DeleteFunc(c.Nodes(), func(n *Node) bool { return !n.Live() })
 	c.mu.Lock()
@@ -196,7 +198,7 @@ func (c *Cluster) Live() []*Node {
 	return live
 }
 
-// Tails are the ends of all logs.
+// Tails returns the ends of all logs.
 func (c *Cluster) Tails() string {
 	var all []string
 	for _, n := range c.Nodes() {
@@ -205,7 +207,7 @@ func (c *Cluster) Tails() string {
 	return strings.Join(all, "\n")
 }
 
-// AskAny asks live nodes in random order until one answers.
+// AskAny tries live nodes in random order until one responds.
 func AskAny[T any](ctx context.Context, c *Cluster, ask func(context.Context, *Node) (T, error)) (T, error) {
 	var none T
 	var last error

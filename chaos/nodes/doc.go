@@ -1,6 +1,6 @@
-// Package nodes runs godwit: one [Process], or a [Cluster] of nodes that can be killed,
-// paused and held apart.
+// Package nodes runs godwit as one [Process], or as a [Cluster] of nodes that can be killed, paused
+// and partitioned.
 //
-// Where nodes run is a [Driver]: processes on loopback, or in network namespaces,
-// which can be held apart ([Links]).
+// A [Driver] determines where nodes run: on loopback, or in network namespaces, which can be
+// partitioned ([Links]).
 package nodes

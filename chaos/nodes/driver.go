@@ -7,52 +7,52 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Running is one life of a node, wherever it runs: a [Process] is one.
+// Running is one life of a node, under any driver. [Process] implements it.
 type Running interface {
-	// Kill ends it as a power switch would, and waits until it is gone.
+	// Kill ends the node abruptly, like a power failure, and waits until it is gone.
 	Kill()
-	// Signal sends a signal to it; SIGSTOP and SIGCONT hold it and let it go on.
+	// Signal sends a signal to the node. SIGSTOP pauses the node and SIGCONT resumes it.
 	Signal(sig os.Signal) error
-	// Wait returns its exit code, or -1 when a signal ended it, or ctx's error.
+	// Wait returns the exit code, which is -1 if a signal ended the node, or ctx's error.
 	Wait(ctx context.Context) (int, error)
-	// Ended tells whether it has ended.
+	// Ended reports whether the node has exited.
 	Ended() bool
-	// Pid is its process id as the harness sees it, 0 where it sees none.
+	// Pid returns the process id as the harness sees it, or 0 if the process is not visible.
 	Pid() int
 }
 
-// Driver is where nodes run.
+// Driver provides the environment in which nodes run.
 type Driver interface {
-	// Addresses are those of the node with that number, counted from 1, as
-	// host:port; they stay the same over all its lives.
+	// Addresses returns the host:port addresses of the node with the given number, counted from 1.
+	// They stay the same across restarts.
 	Addresses(number int) (api, remote, gossip string, err error)
-	// Args are the arguments that only nodes need which run here.
+	// Args returns the additional arguments that nodes need under this driver.
 	Args() []string
-	// Launch starts the node of that number with a command line, the binary first,
-	// and more environment. It prints to log.
+	// Launch starts the node with the given number. command begins with the binary, env has
+	// additional environment variables, and log receives the output.
 	Launch(number int, log *os.File, command, env []string) (Running, error)
 	// Host is the address of the harness, at which all nodes reach it.
 	Host() string
 }
 
-// Links are a driver that can hold its nodes apart. What is cut and lost adds
-// up: each of the functions returns what undoes it alone.
+// Links is a driver that can partition its nodes. Faults accumulate; each method returns a function
+// that undoes only its own fault.
 type Links interface {
-	// Cut makes one node deaf to another: what it sends arrives no more.
+	// Cut drops all packets from one node to another.
 	Cut(ctx context.Context, from, to int) (heal func(context.Context) error, err error)
-	// Lose drops so many percent of the packets that arrive at a node.
+	// Lose drops the given percentage of the packets that arrive at a node.
 	Lose(ctx context.Context, percent, to int) (heal func(context.Context) error, err error)
-	// Unplug takes a node off the network: nothing answers at its address any more.
+	// Unplug takes a node off the network, so that nothing responds at its address.
 	Unplug(ctx context.Context, number int) (plug func(context.Context) error, err error)
-	// Heal undoes everything that is cut and lost.
+	// Heal undoes all cuts and packet loss.
 	Heal(ctx context.Context) error
 }
 
-// Loopback runs nodes as processes of this machine, all at one address, which
-// cannot be held apart. It is the driver where nothing else is asked for.
+// Loopback runs nodes as local processes that share one address and cannot be partitioned. It is
+// the default driver.
 type Loopback struct{}
 
-// Addresses implements [Driver]: they are free now.
+// Addresses implements [Driver]. It returns addresses that are currently free.
 func (Loopback) Addresses(int) (api, remote, gossip string, err error) {
 	return webtest.FreeAddress(), webtest.FreeAddress(), webtest.FreeAddress(), nil
 }

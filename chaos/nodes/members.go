@@ -22,10 +22,10 @@ type Member struct {
 	Version string `json:"version"`
 }
 
-// maxAnswer bounds an answer that is read whole, in bytes.
+// maxAnswer limits the size of a response that is read into memory, in bytes.
 const maxAnswer = 8 << 20
 
-// Members asks a node who the members are, by name.
+// Members returns the members that the node reports, by name.
 func (n *Node) Members(ctx context.Context) (map[string]Member, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, n.URL()+"/godwit.v1.ClusterService/ListNodes", bytes.NewReader([]byte("{}")))
 	if err != nil {
@@ -55,8 +55,8 @@ func (n *Node) Members(ctx context.Context) (map[string]Member, error) {
 	return found, nil
 }
 
-// AwaitMembers returns when every live node sees as ALIVE exactly the live
-// ones: the cluster has healed.
+// AwaitMembers waits until the cluster has healed, so that every live node reports exactly the live
+// nodes as ALIVE.
 func (c *Cluster) AwaitMembers(ctx context.Context) error {
 	for {
 		wrong := c.disagreement(ctx)
@@ -84,8 +84,8 @@ func (c *Cluster) disagreement(ctx context.Context) error {
 	return nil
 }
 
-// Operate runs `godwit node` with a verb, drain for example, for a node, asking
-// another live one.
+// Operate runs `godwit node` with a verb, such as drain, for node n. It sends the command to a
+// different live node.
 func (c *Cluster) Operate(ctx context.Context, verb string, n *Node) error {
 	for _, other := range c.Live() {
 		if other == n && len(c.Live()) > 1 {

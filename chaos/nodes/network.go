@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// ErrNoNetwork tells why nodes cannot be held apart on this machine.
+// ErrNoNetwork means that nodes cannot be partitioned on this machine.
 var ErrNoNetwork = errors.New("nodes cannot be held apart here")
 
 // Ports of nodes that have an address of their own.
@@ -22,30 +22,29 @@ const (
 	networkGossip = "7482"
 )
 
-// Network is a network namespace for each node, with an address of its own,
-// and one more with the bridge between them: there, no rule of the machine's
-// firewall is in the way. The harness and its origins are at the gateway.
+// Network consists of a network namespace with its own address for each node, and another namespace
+// for the bridge between them, where the machine's firewall rules do not apply. The harness and its
+// origins are at the gateway.
 type Network struct {
-	// name is that of the gateway's interface; those of namespaces begin with it.
+	// name is the name of the gateway's interface, and the prefix of the namespace names.
 	name string
 	// subnet is the first three numbers of all addresses.
 	subnet string
 	nodes  int
 	mu     sync.Mutex // guards what follows
 	serial int
-	// rules say by node which packets that arrive are dropped, by a number that is
-	// given once.
+	// rules has the drop rules for incoming packets, by node and by unique rule number.
 	rules map[int]map[int]rule
 }
 
-// rule drops so many percent of the packets from an address.
+// rule drops a percentage of the packets from an address.
 type rule struct {
 	from    string
 	percent int
 }
 
-// NewNetwork makes a network for so many nodes. The error is ErrNoNetwork
-// where that needs rights or programs that are missing. The caller closes it.
+// NewNetwork creates a network for the given number of nodes. It returns ErrNoNetwork if the
+// required privileges or programs are missing. The caller must close the network.
 func NewNetwork(ctx context.Context, nodes int) (*Network, error) {
 	if os.Geteuid() != 0 {
 		return nil, fmt.Errorf("%w: only root makes network namespaces", ErrNoNetwork)
@@ -70,7 +69,7 @@ func NewNetwork(ctx context.Context, nodes int) (*Network, error) {
 }
 
 func (n *Network) build(ctx context.Context) error {
-	// The first command tells whether the system allows any of it.
+	// The first command shows whether the system permits network namespaces at all.
 	if err := command(ctx, "ip", "netns", "add", n.hub()); err != nil {
 		return fmt.Errorf("%w: %w", ErrNoNetwork, err)
 	}
@@ -134,7 +133,7 @@ func (n *Network) Host() string { return n.Gateway() }
 // Gateway is the harness's own address, which all nodes reach.
 func (n *Network) Gateway() string { return n.subnet + ".1" }
 
-// Prefix holds all addresses.
+// Prefix returns the network prefix that contains all addresses.
 func (n *Network) Prefix() string { return n.subnet + ".0/24" }
 
 // Cut implements [Links].
@@ -173,7 +172,7 @@ func (n *Network) drop(ctx context.Context, to int, r rule) (func(context.Contex
 	}, n.apply(ctx, to)
 }
 
-// apply makes the filter of a node what its rules say, at once; mu is held.
+// apply replaces the packet filter of a node with its rules, in one step. The caller must hold mu.
 func (n *Network) apply(ctx context.Context, to int) error {
 	script := "flush chain ip chaos deaf\n"
 	for _, r := range n.rules[to] {
@@ -199,7 +198,7 @@ func (n *Network) Heal(ctx context.Context) error {
 	return nil
 }
 
-// Close removes what was made. Processes in it must have ended.
+// Close removes the network. All processes in it must have exited.
 func (n *Network) Close() {
 	ctx := context.Background() // also after an interrupt
 	for i := 1; i <= n.nodes; i++ {
@@ -212,7 +211,7 @@ func (n *Network) Close() {
 // command runs a command of the system.
 func command(ctx context.Context, words ...string) error { return commandWith(ctx, "", words...) }
 
-// commandWith is command with something to read.
+// commandWith is like command, but with standard input.
 func commandWith(ctx context.Context, input string, words ...string) error {
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Stdin = strings.NewReader(input)

@@ -18,10 +18,10 @@ import (
 	"godwit/client"
 )
 
-// Glance is how long the harness waits before it asks a node again.
+// Glance is the interval at which the harness polls a node.
 const Glance = 20 * time.Millisecond
 
-// tailLines is how much of a log explains a failure.
+// tailLines is the number of log lines shown for a failure.
 const tailLines = 60
 
 // Node is one member of a cluster, dead or alive. Its name and addresses stay
@@ -32,7 +32,7 @@ type Node struct {
 	Number int
 	// API, Remote and Gossip are host:port.
 	API, Remote, Gossip string
-	// Log is the file that all its lives print to.
+	// Log is the file that receives the output of all the node's lives.
 	Log string
 	*client.Client
 
@@ -49,15 +49,15 @@ type Node struct {
 	binary string     // that of its next life
 	lives  int
 	paused bool
-	// wanted tells that the harness has ended the present life, excused that it may
-	// end before it is ready.
+	// wanted is set if the harness ended the current life. excused is set if the node may exit
+	// before it is ready.
 	wanted, excused bool
 }
 
-// URL is that of its API.
+// URL returns the URL of the node's API.
 func (n *Node) URL() string { return "http://" + n.API }
 
-// Start runs it and returns when it is ready.
+// Start starts the node and waits until it is ready.
 func (n *Node) Start(ctx context.Context) error {
 	if err := n.launch(); err != nil {
 		return err
@@ -65,8 +65,8 @@ func (n *Node) Start(ctx context.Context) error {
 	return n.AwaitReady(ctx)
 }
 
-// Restart is Start, with another data folder if it is to be fresh, as on
-// another machine.
+// Restart is like Start. If fresh is set, the node gets a new data folder, as on a different
+// machine.
 func (n *Node) Restart(ctx context.Context, fresh bool) error {
 	if fresh {
 		n.mu.Lock()
@@ -76,7 +76,7 @@ func (n *Node) Restart(ctx context.Context, fresh bool) error {
 	return n.Start(ctx)
 }
 
-// Revive is Restart where faults may keep it from starting: then it may end.
+// Revive is like Restart, but allows the node to exit because faults prevent its start.
 func (n *Node) Revive(ctx context.Context, fresh bool) error {
 	n.excuse(true)
 	defer n.excuse(false)
@@ -115,7 +115,7 @@ func (n *Node) launch() error {
 	return nil
 }
 
-// recordEnd waits for the end of a life and writes it down.
+// recordEnd waits for a life to end and records the end.
 func (n *Node) recordEnd(proc Running, life int) {
 	code, err := proc.Wait(context.Background())
 	if err != nil {
@@ -141,22 +141,22 @@ func (n *Node) SetBinary(path string) {
 	n.binary = path
 }
 
-// Life is the number of its present or last life, from 1.
+// Life returns the number of the node's current or last life, from 1.
 func (n *Node) Life() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.lives
 }
 
-// want says that the harness ends the present life.
+// want marks the current life as ended by the harness.
 func (n *Node) want() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.wanted = true
 }
 
-// AwaitReady returns when it says that it is ready. It fails when the process
-// ends first, or with ctx.
+// AwaitReady waits until the node reports that it is ready. It fails if the process or ctx ends
+// first.
 func (n *Node) AwaitReady(ctx context.Context) error {
 	for {
 		if n.ready(ctx) {
@@ -187,21 +187,21 @@ func (n *Node) ready(ctx context.Context) bool {
 	return resp.StatusCode == http.StatusOK
 }
 
-// Process is its present or last life, nil before the first.
+// Process returns the node's current or last life, or nil before the first start.
 func (n *Node) Process() Running {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.proc
 }
 
-// Live tells whether its process runs and is not paused.
+// Live reports whether the node's process is running and not paused.
 func (n *Node) Live() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.proc != nil && !n.proc.Ended() && !n.paused
 }
 
-// Kill ends it as a power switch would, and returns when it is gone.
+// Kill ends the node abruptly, like a power failure, and waits until it is gone.
 func (n *Node) Kill() {
 	n.want()
 	if p := n.Process(); p != nil {
@@ -209,7 +209,7 @@ func (n *Node) Kill() {
 	}
 }
 
-// Pause stops its process until Continue, as a machine does that hangs.
+// Pause freezes the node's process until Continue, simulating a hung machine.
 func (n *Node) Pause() error { return n.stop(syscall.SIGSTOP, true) }
 
 // Continue ends a pause.
@@ -228,7 +228,7 @@ func (n *Node) stop(sig syscall.Signal, paused bool) error {
 	return nil
 }
 
-// Terminate asks it to drain and end, and returns its exit code.
+// Terminate asks the node to drain and exit, and returns its exit code.
 func (n *Node) Terminate(ctx context.Context) (int, error) {
 	p := n.Process()
 	if p == nil {
@@ -255,7 +255,7 @@ func (n *Node) Tail() string {
 	return fmt.Sprintf("the end of %s:\n%s", n.Log, bytes.Join(lines[max(len(lines)-tailLines, 0):], nil))
 }
 
-// Memory is how much resident memory it has, in bytes. It can be read on Linux only.
+// Memory returns the node's resident memory, in bytes. It works only on Linux.
 func (n *Node) Memory() (int64, error) {
 	p := n.Process()
 	if p == nil {
@@ -271,8 +271,8 @@ func (n *Node) Memory() (int64, error) {
 	return kib << 10, err
 }
 
-// Complaints are lines of its log that no fault explains, as what the gossip library
-// says of others that do not answer.
+// Complaints returns the log lines that no fault explains. A fault explains, for example, the
+// gossip library's messages about unresponsive nodes.
 func (n *Node) Complaints() []string {
 	text, err := os.ReadFile(n.Log)
 	if err != nil {

@@ -2,10 +2,9 @@ package nodes
 
 import "syscall"
 
-// attributes put a process into a group of its own, and have it killed when the
-// harness ends, even if that one is killed or panics. The signal comes when the
-// thread that started it ends (prctl(2), PR_SET_PDEATHSIG), which threads of this
-// program do only with it.
+// attributes returns attributes that put a process into its own group and kill it when the harness
+// ends, even by a kill or a panic. The signal is sent when the thread that started the process
+// exits (prctl(2), PR_SET_PDEATHSIG); threads of this program exit only with the program.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -13,9 +13,9 @@ import (
 	"syscall"
 )
 
-// Build compiles the godwit command of this module into a folder and returns the
-// binary's path. Args are more arguments of go build. The environment stays as it is:
-// whoever has compiled the tests has most of it in the cache.
+// Build compiles the godwit command of this module into a folder and returns the binary's path.
+// args are additional arguments for go build. The environment is unchanged, so that the build cache
+// from compiling the tests is reused.
 func Build(ctx context.Context, folder string, args ...string) (string, error) {
 	bin := filepath.Join(folder, "godwit")
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", bin}, args, []string{"godwit/cmd/godwit"})...)
@@ -38,7 +38,7 @@ type Process struct {
 type output struct {
 	mu  sync.Mutex
 	buf bytes.Buffer // guarded by mu
-	// grown is closed at the next write, nil while nobody waits; guarded by mu.
+	// grown is closed at the next write. It is nil while there is no waiter, and is guarded by mu.
 	grown chan struct{}
 }
 
@@ -52,8 +52,8 @@ func (o *output) Write(p []byte) (int, error) {
 	return o.buf.Write(p)
 }
 
-// find returns the text so far, and a channel that tells when there is more
-// unless it holds want already.
+// find returns the text so far. Unless the text contains want, it also returns a channel that is
+// closed at the next write.
 func (o *output) find(want string) (text string, more <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -73,16 +73,15 @@ func (o *output) String() string {
 	return o.buf.String()
 }
 
-// Start runs a command in a process group of its own, with extra environment. On
-// Linux it is killed when this process ends, in whatever way.
+// Start runs a command in its own process group, with additional environment variables. On Linux
+// the command is killed when this process ends for any reason.
 func Start(bin string, args, env []string) (*Process, error) {
 	p := &Process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
 	p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
 	return p, p.start(env)
 }
 
-// StartTo is Start for a process that prints to a file, of which it collects
-// nothing.
+// StartTo is like Start, but writes the output to a file instead of collecting it.
 func StartTo(file *os.File, bin string, args, env []string) (*Process, error) {
 	p := &Process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
 	p.cmd.Stdout, p.cmd.Stderr = file, file
@@ -102,7 +101,7 @@ func (p *Process) start(env []string) error {
 	return nil
 }
 
-// Kill ends it as a power switch would, and waits until it is gone.
+// Kill ends the process abruptly, like a power failure, and waits until it is gone.
 func (p *Process) Kill() {
 	_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) // it may be gone already
 	<-p.done
@@ -111,7 +110,7 @@ func (p *Process) Kill() {
 // Signal sends a signal to it.
 func (p *Process) Signal(sig os.Signal) error { return p.cmd.Process.Signal(sig) }
 
-// Wait returns its exit code, or -1 when a signal ended it, or ctx's error.
+// Wait returns the exit code, which is -1 if a signal ended the process, or ctx's error.
 func (p *Process) Wait(ctx context.Context) (int, error) {
 	select {
 	case <-p.done:
@@ -121,8 +120,7 @@ func (p *Process) Wait(ctx context.Context) (int, error) {
 	}
 }
 
-// AwaitStdout returns once it has printed want. It fails when the process ends
-// first, or with ctx.
+// AwaitStdout waits until the process has printed want. It fails if the process or ctx ends first.
 func (p *Process) AwaitStdout(ctx context.Context, want string) error {
 	return p.await(ctx, &p.stdout, want)
 }
@@ -153,10 +151,10 @@ func (p *Process) await(ctx context.Context, o *output, want string) error {
 	}
 }
 
-// Done is closed when it has ended.
+// Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Ended tells whether it has ended.
+// Ended reports whether the process has exited.
 func (p *Process) Ended() bool {
 	select {
 	case <-p.done:
@@ -169,8 +167,8 @@ func (p *Process) Ended() bool {
 // Pid is its process id.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Stdout is what it has printed to standard output so far.
+// Stdout returns the standard output so far.
 func (p *Process) Stdout() string { return p.stdout.String() }
 
-// Stderr is what it has printed to standard error so far.
+// Stderr returns the standard error output so far.
 func (p *Process) Stderr() string { return p.stderr.String() }

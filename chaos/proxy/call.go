@@ -14,16 +14,16 @@ import (
 	recordv1 "godwit/protos/godwit/record/v1"
 )
 
-// call is one request taken apart.
+// call is a parsed request.
 type call struct {
 	node string
 	r    *http.Request
 	seen history.Store
-	// began and answered are times of the run.
+	// began and answered are relative to the start of the run.
 	began, answered time.Duration
 }
 
-// read takes a request apart.
+// read parses a request.
 func (p *Proxy) read(node string, r *http.Request) *call {
 	c := &call{node: node, r: r, began: p.opts.Clock()}
 	c.seen.Size = max(r.ContentLength, 0)
@@ -45,7 +45,7 @@ func (p *Proxy) read(node string, r *http.Request) *call {
 	return c
 }
 
-// operation is the word of history.Store for what a request asks for.
+// operation returns the name that history.Store uses for a request's operation.
 func operation(r *http.Request, key string) string {
 	q := r.URL.Query()
 	switch {
@@ -69,7 +69,7 @@ func operation(r *http.Request, key string) string {
 	return strings.ToLower(r.Method)
 }
 
-// whole tells whether the bodies of a call are small and looked into.
+// whole reports whether the bodies of a call are small and are inspected.
 func (c *call) whole() bool {
 	switch c.seen.Op {
 	case "put", "get":
@@ -80,7 +80,7 @@ func (c *call) whole() bool {
 	return false
 }
 
-// note reads the envelope of a record; what is none says nothing.
+// note reads the envelope of a record. A body that is not a record is ignored.
 func (c *call) note(body []byte) {
 	var e recordv1.Envelope
 	if len(body) == 0 || proto.Unmarshal(body, &e) != nil || e.GetFormat() == 0 || xxhash.Sum64(e.GetBody()) != e.GetChecksum() {
@@ -94,7 +94,7 @@ func (c *call) note(body []byte) {
 	}
 }
 
-// noteUpload reads the answer to who begins an upload.
+// noteUpload reads the response to a request that creates an upload.
 func (c *call) noteUpload(body []byte) {
 	var begun struct{ UploadId string } //nolint:revive // the name is S3's
 	if xml.Unmarshal(body, &begun) == nil {
@@ -102,7 +102,7 @@ func (c *call) noteUpload(body []byte) {
 	}
 }
 
-// event is what is written down of a call.
+// event returns the history event for a call.
 func (c *call) event(p *Proxy) history.Event {
 	return history.Event{At: c.began, End: c.answered, Node: c.node, Life: p.opts.Life(c.node), Store: &c.seen}
 }

@@ -97,14 +97,14 @@ func (g *gate) Addr() net.Addr {
 // Close implements [net.Listener].
 func (g *gate) Close() error { return nil }
 
-// close ends it for good.
+// close closes the gate permanently.
 func (g *gate) close() error {
 	err := g.set(Refused)
 	close(g.closed)
 	return errors.Join(err, g.server.Close())
 }
 
-// set cuts or joins.
+// set cuts or restores the connections.
 func (g *gate) set(how Cut) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -136,7 +136,7 @@ func (g *gate) set(how Cut) error {
 	return nil
 }
 
-// pass returns when the gate is not silent.
+// pass blocks while the gate is silent.
 func (g *gate) pass() {
 	for {
 		g.mu.Lock()
@@ -177,7 +177,7 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// reset closes it so that the peer learns of it at once.
+// reset closes the connection so that the peer notices immediately.
 func (c *conn) reset() {
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // then it is closed in the usual way

@@ -1,10 +1,10 @@
-// Package proxy owns the way from nodes to an S3 server: what passes is written
-// down, and goes wrong where a rule says so.
+// Package proxy forwards requests from nodes to an S3 server. It records every call and injects
+// faults according to rules.
 //
-// A proxy has one address for each node, so that it knows who asks, and can cut
-// one node off. It forwards the Host header as it came, since signatures cover
-// it; clients must speak path-style. Of each call one [history.Store] is recorded,
-// from the arrival of its header to the answer of the server.
+// A proxy has one address for each node, so that it can identify the caller and cut off a single
+// node. It forwards the Host header unchanged, because signatures cover it; clients must use
+// path-style addressing. One [history.Store] is recorded per call, from the arrival of its header
+// to the server's response.
 package proxy
 
 import (
@@ -24,20 +24,20 @@ import (
 
 // Options describe a proxy.
 type Options struct {
-	// Server is the "http://host:port" in front of which it stands.
+	// Server is the "http://host:port" of the server behind the proxy.
 	Server string
 	// State is "bucket/prefix" of the state store, or "bucket"; "" where there are
 	// no records.
 	State string
 	// Latency delays every call for a record, in addition to the rules.
 	Latency Delay
-	// Seed makes the same random decisions again.
+	// Seed makes the random decisions repeatable.
 	Seed uint64
 	// Clock is the time since the run began; nil counts from New.
 	Clock func() time.Duration
-	// Life is which process of a node lives, from 1; nil is unknown.
+	// Life returns the number of a node's current process, from 1; nil means unknown.
 	Life func(node string) int
-	// Record is told of each call, from several goroutines at once; nil is nobody.
+	// Record is called for each call, possibly concurrently. It may be nil.
 	Record func(history.Event)
 }
 
@@ -54,7 +54,7 @@ type Proxy struct {
 	dice  *rand.Rand
 	rules []*live
 	gates map[string]*gate
-	// kept are copies of requests that are to come again, by key.
+	// kept has the copies of requests that will be replayed, by key.
 	kept map[string][]copied
 }
 
@@ -76,8 +76,8 @@ func New(opts Options) (*Proxy, error) {
 	}
 	p := &Proxy{
 		opts: opts, server: server,
-		// As many connections as nodes have: waiting for one would be a fault of
-		// ours.
+		// Allow as many connections as the nodes have, because waiting for a connection would be an
+		// unintended fault.
 		transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 256},
 		dice:      rand.New(rand.NewPCG(opts.Seed, 0)),
 		gates:     map[string]*gate{}, kept: map[string][]copied{},
@@ -86,8 +86,8 @@ func New(opts Options) (*Proxy, error) {
 	return p, nil
 }
 
-// Set replaces all rules. Of each call the first that matches and strikes decides.
-// Calls that are under way keep theirs.
+// Set replaces all rules. For each call, the first rule that matches and fires applies. Calls in
+// progress keep their rule.
 func (p *Proxy) Set(rules ...Rule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -114,21 +114,21 @@ func (p *Proxy) Listen(node, host string) (string, error) {
 	return "http://" + g.addr, nil
 }
 
-// Cut is what becomes of all connections of a node.
+// Cut is the state of all connections of a node.
 type Cut string
 
 const (
-	// Open lets them be.
+	// Open leaves the connections undisturbed.
 	Open Cut = "open"
-	// Refused resets them and refuses new ones.
+	// Refused resets existing connections and refuses new ones.
 	Refused Cut = "refused"
-	// Silent lets nothing pass, either way, and tells nobody. What was on its way
-	// arrives when it is open again, as after a cut of a wire. Connections can be
-	// made, though, which nobody answers on.
+	// Silent blocks all traffic in both directions without an error. Data in transit arrives when
+	// the state is Open again, as after a cut cable is repaired. New connections succeed but get no
+	// response.
 	Silent Cut = "silent"
 )
 
-// Cut cuts a node off from the server, or joins them again.
+// Cut cuts a node off from the server, or reconnects it.
 func (p *Proxy) Cut(node string, how Cut) error {
 	p.mu.Lock()
 	g := p.gates[node]
@@ -155,7 +155,7 @@ func (p *Proxy) Close() error {
 	return all
 }
 
-// strike returns the rule that decides, and how long the call waits.
+// strike returns the rule that applies to a call, and the call's delay.
 func (p *Proxy) strike(c *call) (_ *Rule, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

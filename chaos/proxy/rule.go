@@ -8,7 +8,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Scope tells records of the state store from all other objects.
+// Scope distinguishes records of the state store from all other objects.
 type Scope string
 
 // The scopes; "" is both.
@@ -17,55 +17,56 @@ const (
 	Data  Scope = "data"
 )
 
-// Action is what goes wrong with a call.
+// Action is the fault that is injected into a call.
 type Action string
 
 const (
-	// Pass does nothing to it, but see Delay.
+	// Pass injects no fault. Delay still applies.
 	Pass Action = ""
-	// Refuse answers with Status and Code, without asking the server, or, if
-	// After, when it has done it. A Status of 200 comes with an error in the body,
-	// as that of CompleteMultipartUpload may.
+	// Refuse responds with Status and Code. The call is not forwarded, unless After is set; then
+	// the server executes it first. A Status of 200 comes with an error in the body, as
+	// CompleteMultipartUpload may return.
 	Refuse Action = "refuse"
-	// Lose has it done, and closes the connection without an answer.
+	// Lose forwards the call and closes the connection without a response.
 	Lose Action = "lose"
-	// Drop closes the connection without asking the server.
+	// Drop closes the connection without forwarding the call.
 	Drop Action = "drop"
-	// Hang neither has it done nor answers, or, if After, has it done and does not
-	// answer, until the client has given up.
+	// Hang withholds the response until the client gives up. The call is forwarded only if After is
+	// set.
 	Hang Action = "hang"
-	// Truncate has it done, and ends the answer in the middle of its body.
+	// Truncate forwards the call and ends the response in the middle of its body.
 	Truncate Action = "truncate"
-	// Duplicate has it done and answers. It sends a copy of a PUT again as soon as
-	// somebody has written that key once more.
+	// Duplicate forwards the call and responds. It replays a PUT as soon as the same key has been
+	// written again.
 	Duplicate Action = "duplicate"
 )
 
-// Rule says which calls go wrong, and how. Its zero value matches all calls
-// and changes nothing.
+// Rule selects calls and the fault to inject into them. Its zero value matches all calls and
+// changes nothing.
 type Rule struct {
-	// Node is the one whose calls match, "" is all. Ops are the operations that do, as
-	// history.Store names them; none is all.
+	// Node is the node whose calls match, "" for all. Ops are the matching operations, named as in
+	// history.Store; empty for all.
 	Node  string
 	Ops   []string
 	Scope Scope
-	// Nth is the only matching call that is struck, from 1; 0 is any. Chance is
-	// how probable it is that a matching call is struck; 0 is certain.
+	// Nth restricts the fault to the nth matching call, counted from 1; 0 means any call. Chance is
+	// the probability of the fault for a matching call; 0 means always.
 	Nth    int
 	Chance float64
-	// Limit is how many matching calls per second pass before further ones are struck; 0 is none.
+	// Limit is how many matching calls per second pass before the fault applies; with 0, none are
+	// exempt.
 	Limit int
 
 	Do Action
 	// After: see Refuse and Hang.
 	After bool
-	// Status is 503 by default, Code that which S3 has for the status.
+	// Status is 503 by default. Code defaults to S3's error code for the status.
 	Status int
 	Code   string
-	// Delay passes before a call is forwarded.
+	// Delay is the time before a call is forwarded.
 	Delay Delay
-	// Then is called when the fault strikes: after the server has answered, where it
-	// is asked, and before the client is told. It holds the call while it runs.
+	// Then is called when the fault occurs: after the server's response, if the call is forwarded,
+	// and before the client's response. The call is blocked while Then runs.
 	Then func()
 }
 
@@ -77,7 +78,7 @@ func (d Delay) at(random float64) time.Duration {
 	return d.Min + time.Duration(random*float64(max(d.Max-d.Min, 0)))
 }
 
-// live is a rule that is set, with how many calls it has met.
+// live is an active rule with its count of matching calls.
 type live struct {
 	Rule
 	matched int
@@ -85,7 +86,7 @@ type live struct {
 	limiter *rate.Limiter
 }
 
-// strikes counts a call if it matches, and decides; chance is in [0, 1).
+// strikes counts a call if it matches, and reports whether the fault applies. chance is in [0, 1).
 func (l *live) strikes(c *call, chance float64) bool {
 	if l.Node != "" && l.Node != c.node || len(l.Ops) > 0 && !slices.Contains(l.Ops, c.seen.Op) || l.Scope != "" && (l.Scope == State) != c.seen.Record {
 		return false
@@ -97,12 +98,12 @@ func (l *live) strikes(c *call, chance float64) bool {
 	return (l.Nth == 0 || l.matched == l.Nth) && (l.Chance == 0 || chance < l.Chance)
 }
 
-// codes are S3's words for what a refusal without a Code says.
+// codes has S3's error code for each status, for refusals without a Code.
 var codes = map[int]string{
 	409: "ConditionalRequestConflict", 412: "PreconditionFailed", 429: "TooManyRequests", 503: "SlowDown",
 }
 
-// refusal is the status and the code that a rule answers with.
+// refusal returns the status and the code with which a rule responds.
 func (r *Rule) refusal() (status int, code string) {
 	status = cmp.Or(r.Status, 503)
 	return status, cmp.Or(r.Code, codes[status], "InternalError")

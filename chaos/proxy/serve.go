@@ -14,11 +14,12 @@ import (
 const (
 	// serverPatience bounds one request to the server.
 	serverPatience = 2 * time.Minute
-	// maxWhole bounds a body that is held whole, in bytes: a part, at most.
+	// maxWhole limits the size of a body that is held in memory, in bytes. The largest such body is
+	// a part.
 	maxWhole = 64 << 20
 )
 
-// answer is what a server answered. Its body is in memory, or still to be read.
+// answer is a server's response. Its body is in memory, or still to be read.
 type answer struct {
 	status int
 	header http.Header
@@ -53,12 +54,12 @@ func (p *Proxy) serve(node string, w http.ResponseWriter, r *http.Request) {
 	p.tell(w, c, rule, a)
 }
 
-// unasked tells that a call goes wrong before the server hears of it.
+// unasked reports whether a rule fails a call before it reaches the server.
 func unasked(r *Rule) bool {
 	return r.Do == Drop || (r.Do == Refuse || r.Do == Hang) && !r.After
 }
 
-// tell answers the client, or not.
+// tell sends the response to the client, unless the rule withholds it.
 func (p *Proxy) tell(w http.ResponseWriter, c *call, rule *Rule, a answer) {
 	switch rule.Do {
 	case Lose, Drop:
@@ -78,7 +79,7 @@ func (p *Proxy) tell(w http.ResponseWriter, c *call, rule *Rule, a answer) {
 	send(w, c, a)
 }
 
-// refuse is an answer that says no.
+// refuse returns the error response of a rule.
 func refuse(rule *Rule) answer {
 	status, code := rule.refusal()
 	var text bytes.Buffer
@@ -87,7 +88,7 @@ func refuse(rule *Rule) answer {
 	return answer{status: status, header: http.Header{"Content-Type": {"application/xml"}}, body: text.Bytes()}
 }
 
-// send passes an answer on.
+// send relays a response to the client.
 func send(w http.ResponseWriter, c *call, a answer) {
 	if c.r.Context().Err() != nil {
 		return // nobody is told
@@ -133,8 +134,8 @@ func (a answer) close() {
 	}
 }
 
-// forward asks the server. What it was sent whole it does whole, also when the
-// client has gone since.
+// forward sends a call to the server. A fully received request is executed in full, even if the
+// client has disconnected.
 func (p *Proxy) forward(c *call, rule *Rule) (answer, error) {
 	var body io.Reader = c.r.Body
 	var held []byte
@@ -167,7 +168,7 @@ func (p *Proxy) forward(c *call, rule *Rule) (answer, error) {
 	return a, nil
 }
 
-// ask sends a request on as it came.
+// ask forwards a request unchanged.
 func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	ctx, cancel := context.WithTimeout(p.ctx, serverPatience)
 	u := *r.URL
@@ -191,7 +192,7 @@ func (p *Proxy) ask(r *http.Request, body io.Reader) (answer, error) {
 	return answer{status: resp.StatusCode, header: resp.Header, stream: &ending{resp.Body, cancel}}, nil
 }
 
-// ending is a body whose context ends with it.
+// ending is a body that cancels its context when it is closed.
 type ending struct {
 	io.ReadCloser
 	cancel context.CancelFunc
@@ -202,14 +203,14 @@ func (e *ending) Close() error {
 	return e.ReadCloser.Close()
 }
 
-// copied is a request that is to come once more.
+// copied is a request that will be replayed.
 type copied struct {
 	r    *http.Request
 	body []byte
 }
 
-// repeat keeps a copy of a request that is to come again, and sends what was kept
-// until this one had written the same key.
+// repeat keeps a copy of a request that will be replayed. It also replays the earlier copies for
+// the key that this request has written.
 func (p *Proxy) repeat(c *call, rule *Rule, body []byte, a answer) {
 	var due []copied
 	p.mu.Lock()

@@ -1,4 +1,3 @@
-// Package servers has the servers that nodes under test talk to: the [Origin] of their
-// downloads and the [Receiver] of their webhooks. They misbehave when they are told to, and
-// write down all that they see.
+// Package servers has the servers that nodes under test use: the [Origin] of their downloads and
+// the [Receiver] of their webhooks. The servers inject faults on demand and record all requests.
 package servers

@@ -18,7 +18,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Fault is what an origin does to an answer.
+// Fault is a fault that an origin injects into a response.
 type Fault string
 
 const (
@@ -28,23 +28,22 @@ const (
 	Change Fault = "change"
 	// Whole ignores Range.
 	Whole Fault = "ignore range"
-	// Busy answers 503 with Retry-After.
+	// Busy responds with 503 and Retry-After.
 	Busy Fault = "unavailable"
-	// Wrong names another range than it sends.
+	// Wrong declares a different range than it sends.
 	Wrong Fault = "wrong range"
 	// Stall sends nothing more.
 	Stall Fault = "stall"
 )
 
-// OnceOnly are faults that an origin makes once for each content: more of them are
-// a reason to give up.
+// OnceOnly has the faults that an origin injects only once per content, because a transfer may give
+// up if they repeat.
 var OnceOnly = map[Fault]bool{Change: true, Whole: true, Wrong: true}
 
-// stalled is how long a stalled answer is held.
+// stalled is how long a stalled response is held.
 const stalled = 20 * time.Second
 
-// Origin serves a content of its own under each path, and writes down every
-// answer.
+// Origin serves different content under each path, and records every response.
 type Origin struct {
 	rec      *history.Recorder
 	rate     int64
@@ -52,15 +51,15 @@ type Origin struct {
 	addr     string
 	mu       sync.Mutex // guards what follows
 	contents map[string]*served
-	// fault strikes the answers that begin while it is set, one of every so many;
-	// hits are the ids that it has struck.
+	// fault affects the responses that begin while it is set, at the ratio given by every. hits has
+	// the affected ids.
 	fault  Fault
 	every  int
 	number int
 	hits   []string
 }
 
-// served is a content and what became of it.
+// served is a content and its state.
 type served struct {
 	webtest.Content
 	whole bool
@@ -91,15 +90,15 @@ func (o *Origin) Add(id string, c webtest.Content, whole bool) {
 	o.contents[id] = &served{Content: c, whole: whole, spent: map[Fault]bool{}}
 }
 
-// Forget serves nothing more under an id.
+// Forget stops serving an id.
 func (o *Origin) Forget(id string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.contents, id)
 }
 
-// Begin has one of so many answers go wrong, until End, which returns whom that has
-// struck. It tells false when another fault has not ended.
+// Begin injects a fault into responses at a ratio of 1 in every, until End is called. It returns
+// false if another fault is still active.
 func (o *Origin) Begin(f Fault, every int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -110,7 +109,7 @@ func (o *Origin) Begin(f Fault, every int) bool {
 	return true
 }
 
-// End ends the fault, and returns whom it has struck.
+// End ends the fault and returns the affected ids.
 func (o *Origin) End() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -119,7 +118,7 @@ func (o *Origin) End() []string {
 	return slices.Compact(o.hits)
 }
 
-// strike decides what goes wrong with an answer for a content.
+// strike chooses the fault for a response.
 func (o *Origin) strike(id string, s *served) Fault {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -250,7 +249,8 @@ func (o *Origin) stream(w io.Writer, r *http.Request, s *served, c webtest.Conte
 	}
 }
 
-// strikeMiddle makes a fault in the middle of a body; false ends the connection.
+// strikeMiddle injects a fault in the middle of a body. It returns false if the connection must be
+// closed.
 func (o *Origin) strikeMiddle(r *http.Request, s *served, f Fault) bool {
 	switch f {
 	case Reset:

@@ -21,15 +21,15 @@ import (
 // maxEvent bounds a delivery, in bytes.
 const maxEvent = 8 << 20
 
-// Reply is what a receiver does to a delivery.
+// Reply is a receiver's reaction to a delivery.
 type Reply string
 
 const (
-	// Taken is answered with 204.
+	// Taken accepts the delivery and responds with 204.
 	Taken Reply = "taken"
-	// Dropped is taken, and the connection closed without an answer.
+	// Dropped accepts the delivery and closes the connection without a response.
 	Dropped Reply = "dropped"
-	// Refused is answered with 503.
+	// Refused responds with 503.
 	Refused Reply = "refused"
 )
 
@@ -42,7 +42,7 @@ type event struct {
 	}
 }
 
-// Receiver is the web server that completion groups of a mix tell of their end.
+// Receiver is the web server that receives the webhooks of a mix's completion groups.
 type Receiver struct {
 	rec    *history.Recorder
 	Server *http.Server
@@ -50,7 +50,7 @@ type Receiver struct {
 
 	mu    sync.Mutex // guards what follows
 	hooks map[string]*hook
-	// fault is what is done to deliveries now, one of every so many.
+	// fault is the current fault for deliveries. It applies at the ratio given by every.
 	fault  Reply
 	every  int
 	number int
@@ -84,7 +84,7 @@ func (r *Receiver) Add(group string) *pb.Webhook {
 	return &pb.Webhook{Url: "http://" + r.addr + "/" + group, Secret: h.secret}
 }
 
-// Expect says that deliveries may come from now on.
+// Expect allows deliveries for a group from now on.
 func (r *Receiver) Expect(group string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -93,7 +93,7 @@ func (r *Receiver) Expect(group string) {
 	}
 }
 
-// Set has one of so many deliveries go wrong.
+// Set injects a fault into deliveries at a ratio of 1 in every.
 func (r *Receiver) Set(fault Reply, every int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,7 +120,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// take decides what becomes of a delivery.
+// take decides the reply to a delivery.
 func (r *Receiver) take(req *http.Request, body []byte) *history.Delivery {
 	group := strings.TrimPrefix(req.URL.Path, "/")
 	r.mu.Lock()

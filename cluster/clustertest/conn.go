@@ -43,7 +43,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write implements net.Conn. It never blocks: buffers have no end.
+// Write implements net.Conn. It never blocks, because buffers are unbounded.
 func (c *conn) Write(p []byte) (int, error) {
 	select {
 	case <-c.closed:
@@ -56,8 +56,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close implements net.Conn. What was written still arrives, unless there is
-// something left that this end has not read.
+// Close implements net.Conn. Written data still arrives, unless this end has unread data.
 func (c *conn) Close() error {
 	c.end(io.EOF)
 	return nil
@@ -104,7 +103,8 @@ type stream struct {
 
 	mu   sync.Mutex
 	data []byte
-	// ended is what the reader gets after the data; unread says that it has gone.
+	// ended is the error that the reader gets after the data. unread is set once the reader has
+	// gone.
 	ended   error
 	unread  bool
 	changed chan struct{}
@@ -129,8 +129,7 @@ func (s *stream) write(p []byte) error {
 	return nil
 }
 
-// finish ends the stream from the writer's side; a reset loses what is on its
-// way.
+// finish ends the stream from the writer's side. A reset discards the data in transit.
 func (s *stream) finish(how error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -143,7 +142,7 @@ func (s *stream) finish(how error) {
 	}
 }
 
-// abandon ends the stream from the reader's side and tells whether data is left.
+// abandon ends the stream from the reader's side and reports whether data is left.
 func (s *stream) abandon() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -174,7 +173,7 @@ func (s *stream) read(p []byte, closed, late <-chan struct{}) (int, error) {
 	}
 }
 
-// take returns what has arrived, or the channel to wait for.
+// take reads the data that has arrived, or returns a channel to wait on.
 func (s *stream) take(p []byte, up bool) (int, <-chan struct{}, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,8 +188,7 @@ func (s *stream) take(p []byte, up bool) (int, <-chan struct{}, error) {
 	return n, nil, nil
 }
 
-// deadline is a time that can be moved, as a channel that is closed when it has
-// come.
+// deadline is an adjustable deadline, represented as a channel that is closed on expiry.
 type deadline struct {
 	mu    sync.Mutex
 	timer *time.Timer

@@ -1,8 +1,7 @@
-// Package clustertest is a network in memory: packets and connections between
-// hosts that can be parted, paused and crashed. Nothing in it blocks on real
-// I/O, so that whole clusters run in a bubble of testing/synctest, where hours
-// take moments.
+// Package clustertest is an in-memory network with packets and connections between hosts that can
+// be partitioned, paused and crashed. It never blocks on real I/O, so whole clusters can run in a
+// testing/synctest bubble, where hours pass in moments.
 //
-// It owns what is on the wire and never what is said there. Packets and dials
-// take [Latency] each way; what is written to a connection is there at once.
+// It transports bytes without interpreting them. Packets and dials take [Latency] each way; data
+// written to a connection arrives immediately.
 package clustertest

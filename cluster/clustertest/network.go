@@ -26,7 +26,7 @@ const backlog = 1024
 // be called from any goroutine.
 type Network struct {
 	mu sync.Mutex
-	// changed is closed and replaced when hosts are parted or connected.
+	// changed is closed and replaced when hosts are partitioned or reconnected.
 	changed chan struct{}
 	random  *rand.Rand
 	ports   map[string]*port
@@ -36,18 +36,18 @@ type Network struct {
 	paused map[string]bool
 	loss   float64
 	last   int
-	// packets and bytes are what packets and connections have carried, without headers.
+	// packets and bytes count the traffic of packets and connections, without headers.
 	packets, bytes int64
 }
 
-// port is an address where somebody listens.
+// port is an address with a listener.
 type port struct {
 	incoming chan net.Conn
 	closed   chan struct{}
 	packet   func(from string, body []byte)
 }
 
-// NewNetwork returns an empty network whose chances follow from a seed.
+// NewNetwork returns an empty network whose random decisions are determined by seed.
 func NewNetwork(seed uint64) *Network {
 	return &Network{
 		changed: make(chan struct{}),
@@ -59,8 +59,8 @@ func NewNetwork(seed uint64) *Network {
 	}
 }
 
-// Partition parts the given groups of hosts from each other; hosts in none of
-// them are one more group. Connections across stand and carry nothing.
+// Partition separates the given groups of hosts from each other; unlisted hosts form one more
+// group. Connections between groups stay open but carry no data.
 func (n *Network) Partition(groups ...[]string) {
 	n.change(func() {
 		clear(n.group)
@@ -93,11 +93,11 @@ func (n *Network) Resume(hosts ...string) {
 	})
 }
 
-// Drop loses the given share of packets from now on: 0.1 loses a tenth.
+// Drop drops the given fraction of packets from now on; 0.1 drops a tenth.
 func (n *Network) Drop(share float64) { n.change(func() { n.loss = share }) }
 
-// Crash ends all processes of a host: its ports close, its connections break,
-// and dialling it is refused. It says nothing to the programs themselves.
+// Crash simulates the death of all processes of a host: its ports close, its connections break, and
+// dials to it are refused. The programs themselves are not notified.
 func (n *Network) Crash(host string) {
 	n.mu.Lock()
 	shut := maps.Clone(n.ports)
@@ -132,8 +132,8 @@ func (n *Network) change(how func()) {
 	n.changed = make(chan struct{})
 }
 
-// link tells whether two hosts reach each other, and returns a channel that is
-// closed when that may have changed.
+// link reports whether two hosts can reach each other, and returns a channel that is closed when
+// that may have changed.
 func (n *Network) link(from, to string) (up bool, changed <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -144,7 +144,7 @@ func (n *Network) linked(from, to string) bool {
 	return !n.paused[from] && !n.paused[to] && n.group[from] == n.group[to]
 }
 
-// open takes an address.
+// open binds an address.
 func (n *Network) open(addr string, packet func(string, []byte)) (*port, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -156,8 +156,7 @@ func (n *Network) open(addr string, packet func(string, []byte)) (*port, error) 
 	return p, nil
 }
 
-// shut gives an address back and breaks the connections that nobody has
-// accepted.
+// shut releases an address and breaks the connections that have not been accepted.
 func (n *Network) shut(addr string, p *port) {
 	n.mu.Lock()
 	held := n.ports[addr] == p
@@ -197,8 +196,8 @@ func (n *Network) send(from, to string, body []byte) {
 	})
 }
 
-// Dialer returns a function that connects from a host. A port where nobody
-// listens refuses; a host that cannot be reached answers nothing until ctx ends.
+// Dialer returns a function that dials from a host. A dial to a port without a listener is refused;
+// a dial to an unreachable host blocks until ctx ends.
 func (n *Network) Dialer(host string) func(ctx context.Context, addr string) (net.Conn, error) {
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		to := hostOf(addr)
@@ -223,7 +222,7 @@ func (n *Network) Dialer(host string) func(ctx context.Context, addr string) (ne
 	}
 }
 
-// dialError is what the net package says when a dial ends with its context.
+// dialError returns the error that package net reports when a dial's context ends.
 func dialError(ctx context.Context) error {
 	err := ctx.Err()
 	if errors.Is(err, context.DeadlineExceeded) {

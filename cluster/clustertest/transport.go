@@ -10,14 +10,14 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Transport is gossip's place on the network.
+// Transport is a gossip transport on the network.
 type Transport struct {
 	network *Network
 	addr    netip.AddrPort
 	port    *port
 	packets chan *memberlist.Packet
 	dial    func(context.Context, string) (net.Conn, error)
-	// ctx ends with Shutdown, and with it what is being dialled and was.
+	// ctx is canceled by Shutdown, which ends pending dials and dialed connections.
 	ctx  context.Context
 	stop context.CancelFunc
 }
@@ -42,7 +42,7 @@ func (n *Network) Transport(addr string) (*Transport, error) {
 	return t, nil
 }
 
-// receive takes a packet in; where too many wait it is lost.
+// receive queues a packet, or drops it if the queue is full.
 func (t *Transport) receive(from string, body []byte) {
 	select {
 	case t.packets <- &memberlist.Packet{Buf: body, From: address{"udp", from}, Timestamp: time.Now()}:
@@ -50,8 +50,8 @@ func (t *Transport) receive(from string, body []byte) {
 	}
 }
 
-// FinalAdvertiseAddr implements memberlist.Transport: it is where the transport
-// listens, whatever is configured.
+// FinalAdvertiseAddr implements memberlist.Transport. It returns the listening address, regardless
+// of the configuration.
 func (t *Transport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	return t.addr.Addr().AsSlice(), int(t.addr.Port()), nil
 }

@@ -10,11 +10,11 @@ import (
 const (
 	// maxMoves limits the moves of all nodes in one plan.
 	maxMoves = 256
-	// refill is how many times the turnover of the giving node a node with free slots may receive
-	// in addition, so that short jobs keep it busy for some seconds.
+	// refill is how much extra work a node with free slots may receive, as a multiple of the giving
+	// node's turnover, so that short jobs keep it busy for some seconds.
 	refill = 8
-	// A running job moves only if it has minLeft to go, or minLeftToSpread if the purpose is only
-	// that each node runs the same number.
+	// A running job moves only if it has at least minLeft remaining. minLeftToSpread applies
+	// instead if the move only evens out the number of running jobs.
 	minLeft         = 2 * time.Second
 	minLeftToSpread = 10 * time.Second
 )
@@ -32,7 +32,7 @@ type Move struct {
 type measure struct {
 	// weight is 0 for a shard that does not move for this reason.
 	weight func(Work) int64
-	// side describes a node; limited: every node has a rate limit.
+	// side describes a node. limited is set if every node has a rate limit.
 	side func(l Load, limited bool) side
 	// A move must gain the larger of minGain and the fraction relativeGain of the higher level.
 	minGain, relativeGain float64
@@ -40,15 +40,15 @@ type measure struct {
 
 // side is a node as a measure sees it.
 type side struct {
-	// surplus is the weight that the node gives at most, and shortfall the weight that it needs.
-	// The last shard may exceed both.
+	// surplus is the most weight that the node gives away, and shortfall is the weight that it
+	// needs. The last shard may exceed both.
 	surplus, shortfall int64
 	// The level of the node is atLeast/capacity when it gives, and atMost/capacity when it
-	// receives: if the level is uncertain, nothing moves.
+	// receives, so that nothing moves if the level is uncertain.
 	atLeast, atMost, capacity int64
 	// refill is the weight that the receiving nodes take beyond their shortfall.
 	refill int64
-	// needsSlots: the node takes no more jobs than it has room for.
+	// needsSlots limits the jobs that the node accepts to its free capacity.
 	needsSlots bool
 }
 
@@ -102,8 +102,8 @@ func when(condition bool, n int64) int64 {
 	return 0
 }
 
-// queueSide describes a node with a queue of some length, which is negative if the node has room.
-// The jobs that get a slot sooner than a move would take stay where they are.
+// queueSide describes a node by its queue length, which is negative if the node has free capacity.
+// Jobs that would get a slot before a move could finish are not moved.
 func queueSide(l Load, length, turnover int) side {
 	stuck := int64(length - turnover)
 	return side{
@@ -112,10 +112,10 @@ func queueSide(l Load, length, turnover int) side {
 	}
 }
 
-// Balance returns the shards that the node self should give to others. Loads has all nodes that
-// may receive work, including self; work has the movable shards of self.
+// Balance returns the shards that the node self should give to others. loads has all nodes that may
+// receive work, including self; work has the movable shards of self.
 //
-// Every node plans the moves of all nodes, from their offers, and carries out only its own. Thus
+// Every node plans the moves of all nodes from their offers, and executes only its own moves. Thus
 // several nodes do not fill the same free slot.
 func Balance(self string, loads map[string]Load, work []Work) []Move {
 	limited := true
@@ -137,7 +137,7 @@ func Balance(self string, loads map[string]Load, work []Work) []Move {
 	return nil
 }
 
-// party is a node while a plan is made.
+// party is the state of a node during planning.
 type party struct {
 	side
 	name  string

@@ -9,11 +9,11 @@ type Load struct {
 	// Running jobs have a slot. Waiting jobs need only a slot or a connection to their host;
 	// WaitingHigh of them have high priority.
 	Running, Waiting, WaitingHigh int
-	// Steady counts the running jobs that have not just started, Preemptible those that would give
-	// their slot to a job of high priority.
+	// Steady counts the running jobs that have not just started. Preemptible counts the running
+	// jobs that would yield their slot to a high-priority job.
 	Steady, Preemptible int
-	// TurnoverHigh is how many slots the jobs of high priority have freed in the time that a move
-	// takes, Turnover the same for all other jobs.
+	// TurnoverHigh is how many slots the high-priority jobs have freed in the time that a move
+	// takes. Turnover is the same count for all other jobs.
 	Turnover, TurnoverHigh int
 	// Remaining is an estimate of the bytes that running and waiting jobs have left. Rate is the
 	// node's limit in bytes per second, 0 for none.
@@ -29,10 +29,12 @@ type Load struct {
 // Free returns the number of free slots.
 func (l Load) Free() int { return max(0, l.Slots-l.Running) }
 
-// room returns how many more jobs would get a slot at once; it is negative if jobs wait for one.
+// room returns how many more jobs would get a slot immediately. It is negative if jobs are waiting
+// for a slot.
 func (l Load) room() int { return l.Slots - l.Running - l.Waiting }
 
-// Offer is the work in a node's movable shards by one measure: the sum, and the smallest shard.
+// Offer is the weight of a node's movable shards by one measure, both in total and for the smallest
+// shard.
 type Offer struct{ Total, Smallest int64 }
 
 // Work is the work in a shard that can move without harm.
@@ -47,7 +49,7 @@ type Work struct {
 
 func (w Work) jobs() int { return w.Running + w.Waiting }
 
-// lasts reports whether no running job ends within a time.
+// lasts reports whether every running job takes at least d more.
 func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d }
 
 // Offers returns the value of [Load.Offers] for a node's movable shards.
@@ -65,8 +67,8 @@ func Offers(work []Work) (offers [measureCount]Offer) {
 	return offers
 }
 
-// Roomiest returns the node whose slots are least in demand, or "" if no node takes work. Added has
-// the jobs that were placed on each node and may not be part of its load yet.
+// Roomiest returns the node whose slots are least in demand, or "" if no node accepts work. added
+// has the jobs that were placed on each node and may not be part of its load yet.
 func Roomiest(loads map[string]Load, added map[string]int) string {
 	best, least := "", 0.0
 	for name, l := range loads {

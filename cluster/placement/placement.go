@@ -1,10 +1,9 @@
-// Package placement says who should own what: shards of transfers, and things
-// that are known by a key. Every node computes the same answer from the same
-// members, without asking anybody.
+// Package placement proposes the owners of shards and of keys. Every node computes the same result
+// from the same members, without communication.
 //
-// It owns the hash and the rules of who may be given work. It never decides who
-// does own something (a conditional write to the store does), keeps no state
-// and imports nothing of ours.
+// The package defines the hash and the rules for which members may receive work. It never decides
+// actual ownership (a conditional write to the store does), keeps no state and imports no other
+// godwit package.
 package placement
 
 import (
@@ -14,11 +13,11 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Eligible returns those that may be given work: neither dead nor draining nor
-// cordoned nor held. One that is suspected keeps what it has: only death moves shards. Where
-// that leaves nobody, those count that are merely held: when a whole cluster restarts, nobody
-// is there to wait for. Where there are none of these, those do that are cordoned: somebody
-// must answer for what there is. The order is kept.
+// Eligible returns, in their original order, the members that may receive work: those that are not
+// dead, draining, cordoned or held. A suspect member keeps its shards; only death moves them. If no
+// member qualifies, the members that are merely held are eligible, because there is no node to wait
+// for when a whole cluster restarts. Failing that, the cordoned members are eligible, because some
+// node must serve the existing records.
 func Eligible(members []Member) []Member {
 	ready := make([]Member, 0, len(members))
 	var held, cordoned []Member
@@ -42,9 +41,8 @@ func Eligible(members []Member) []Member {
 	return cordoned
 }
 
-// Table returns the names of the members that should own the shards: the index is
-// the shard, and "" stands where nobody is eligible. It does not depend on the order
-// of members.
+// Table returns the name of the proposed owner of each shard, indexed by shard, or "" if no member
+// is eligible. The result does not depend on the order of members.
 func Table(members []Member, shards int) []string {
 	owners := make([]string, shards)
 	contenders := contend(members, "")
@@ -56,15 +54,14 @@ func Table(members []Member, shards int) []string {
 	return owners
 }
 
-// OwnerOfKey returns the name of the member that should own what is known by
-// a key, an origin's host for example, or "" when nobody is eligible. Keys and
-// shards are placed independently of each other.
+// OwnerOfKey returns the name of the member that should own a key, such as an origin's host, or ""
+// if no member is eligible. Keys and shards are placed independently of each other.
 func OwnerOfKey(members []Member, key string) string {
 	return best(contend(members, keyDomain), []byte(key))
 }
 
-// keyDomain keeps keys apart from shards: as the first four bytes of one, it is
-// a number far beyond any.
+// keyDomain separates keys from shards. Read as the first four bytes of a shard number, it is far
+// beyond any real shard.
 const keyDomain = "key\x00"
 
 // shardKey appends a shard's number, 8 bytes with the most significant first.
@@ -93,9 +90,9 @@ func contend(members []Member, domain string) []contender {
 	return contenders
 }
 
-// best is weighted rendezvous hashing: each contender draws a score for the key
-// that no other contender influences, so that one who comes or goes moves only
-// what it takes or had. Of equal scores the smaller name wins.
+// best implements weighted rendezvous hashing. Each contender gets an independent score for the
+// key, so a member that joins or leaves moves only the keys that it gains or had. The smaller name
+// wins a tie.
 func best(contenders []contender, key []byte) string {
 	owner, highest := "", math.Inf(-1)
 	var buffer [128]byte
@@ -108,9 +105,8 @@ func best(contenders []contender, key []byte) string {
 	return owner
 }
 
-// uniform maps a hash into the open interval (0, 1). Of the 64 bits 52 are
-// used: with the half that keeps 0 out, a float64 holds no more without
-// rounding the largest to 1.
+// uniform maps a hash into the open interval (0, 1). It uses 52 of the 64 bits and adds one half to
+// exclude 0. With more bits, a float64 would round the largest value to 1.
 func uniform(hash uint64) float64 {
 	return (float64(hash>>12) + 0.5) / (1 << 52)
 }

@@ -2,11 +2,11 @@ package placement
 
 import "slices"
 
-// State is how the node that asks sees a member.
+// State is the state of a member as seen by the local node.
 type State string
 
-// The states of members. A draining member serves, and gives away what it has;
-// a suspect one cannot be reached from here, which proves nothing.
+// The states of members. A draining member still serves requests while it gives away its shards. A
+// suspect member is unreachable from this node, which does not prove that it is dead.
 const (
 	Alive    State = "ALIVE"
 	Draining State = "DRAINING"
@@ -16,39 +16,38 @@ const (
 
 // Member is one node of the cluster. Members can be compared with ==.
 type Member struct {
-	// Name is stable over restarts and addresses, and unlike those of others;
-	// Incarnation identifies one process of the node, and Epoch counts these processes. A member
-	// whose incarnation has changed left and joined.
+	// Name is unique, and stable across restarts and address changes. Incarnation identifies one
+	// process of the node, and Epoch counts these processes. A changed incarnation means that the
+	// member left and rejoined.
 	Name, Incarnation string
 	Epoch             uint64
 	// Addresses are host:port, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
-	// Version is that of the program.
+	// Version is the program's version.
 	Version string
-	// Weight is the member's share of the shards, beside those of others; 0 and less
-	// count as 1.
+	// Weight is the member's relative share of the shards. Values below 1 are treated as 1.
 	Weight int
-	// Draining gives away what it has, Cordoned is given nothing, and Held is given
-	// nothing yet, because it has just come back.
+	// A Draining member gives away its shards, and a Cordoned member receives none. A Held member
+	// receives none yet, because it has just come back.
 	Draining, Cordoned, Held bool
-	// State is SUSPECT or DEAD rather than DRAINING where both hold.
+	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
-	// Gone: its port has accepted connections and now refuses them, so its process has ended
-	// unless a firewall rejects. A dead member without it may only be out of reach.
+	// Gone is set if the member's port accepted connections and now refuses them, so its process
+	// has ended unless a firewall rejects them. A dead member without Gone may only be unreachable.
 	Gone bool
 }
 
-// Serves tells that a member may be asked.
+// Serves reports whether requests may be sent to the member.
 func (m *Member) Serves() bool { return m.State != Dead && !m.Gone }
 
-// Topology is who is in the cluster, as seen by one node at one moment: who should run
-// what follows from it, and never who does. Nobody changes it, also not its members:
-// those who want to change them copy them.
+// Topology lists the members of the cluster, as seen by one node at one moment. It determines
+// proposed owners, never actual owners. A Topology and its members are immutable; copy a member to
+// change it.
 type Topology struct {
 	// Version grows with every change, on this node only.
 	Version uint64
-	// Members are ordered by name. The node itself is one of them; those who died stay
-	// for a while; those who left in good order are absent.
+	// Members are ordered by name and include the local node. Dead members stay for a while;
+	// members that left gracefully are absent.
 	Members []Member
 }
 
@@ -62,12 +61,12 @@ func (t *Topology) Member(name string) *Member {
 	return nil
 }
 
-// Retains tells that a cordoned member keeps what it has, because nobody else may take it.
+// Retains reports whether a cordoned member keeps its shards because no other member may take them.
 func (t *Topology) Retains(m *Member) bool {
 	return m.Cordoned && slices.Contains(Eligible(t.Members), *m)
 }
 
-// Others are the members that may be asked, besides the one named.
+// Others returns the members that serve requests, except self.
 func (t *Topology) Others(self string) []Member {
 	var out []Member
 	for _, m := range t.Members {

@@ -39,7 +39,7 @@ func newCopyWorld(t *testing.T) *copyWorld {
 	return w
 }
 
-// cp fails the test unless the command has an exit code, and returns its output.
+// cp runs the command and returns its output. It fails the test unless the exit code is code.
 func (w *copyWorld) cp(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out lockedBuffer
@@ -115,7 +115,7 @@ func (v *versioned) start(t *testing.T) (url string) {
 	return server.URL + "/f.bin"
 }
 
-// sendStart begins a response with all of a content, and sends its first half.
+// sendStart begins a response for the whole content, and sends the first half.
 func sendStart(w http.ResponseWriter, content []byte) {
 	w.Header().Set("Content-Range", fmt.Sprintf("bytes 0-%d/%d", len(content)-1, len(content)))
 	w.Header().Set("Content-Length", fmt.Sprint(len(content)))

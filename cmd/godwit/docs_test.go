@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	// shownCommand is a command line of godwit in a page, up to what belongs to
-	// the shell or ends the code.
+	// shownCommand matches a godwit command line in a page, up to the first shell operator or the
+	// end of the code.
 	shownCommand = regexp.MustCompile("(?m)(?:^|[`/ (])godwit ([a-z][^`|&;#<>\n)]*)")
 	shownFlag    = regexp.MustCompile(`^--?[a-zA-Z][a-z0-9-]*`)
 )

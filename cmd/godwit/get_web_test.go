@@ -113,7 +113,7 @@ func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 	if strings.Contains(out, ftptest.Password) {
 		t.Errorf("the password of the redirect is shown: %s", out)
 	}
-	// The login would be right for the FTP server, but it is not meant for it.
+	// The login is valid on the FTP server, but was not given for that server.
 	if code, out := get(t, url+"/anonymous", "-u", ftptest.User+":"+ftptest.Password); code != 3 {
 		t.Errorf("exit %d: %s", code, out)
 	}

@@ -28,17 +28,18 @@ func postponeCollection() {
 	runtime.AddCleanup(first, func(percent int) { debug.SetGCPercent(percent) }, usual)
 }
 
-// addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine that syncs a
-// file keeps its processor until the runtime takes it away, often for longer than the sync
-// takes: two of them would stop all others.
+// addProcessors doubles GOMAXPROCS on machines with one or two CPUs. A goroutine that syncs a file
+// keeps its processor until the runtime takes it away, often for longer than the sync takes. Two
+// such goroutines would block all others.
 func addProcessors() {
 	if n := runtime.GOMAXPROCS(0); n <= 2 && os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(2 * n)
 	}
 }
 
-// preloadCertificates starts to load the CA certificates of the system if an argument is a URL that
-// needs them. Loading takes about as long as starting the node, and would otherwise follow it.
+// preloadCertificates starts loading the system's CA certificates if an argument is a URL that
+// needs them. Loading takes about as long as starting the node, and would otherwise begin only
+// afterwards.
 func preloadCertificates(args []string) {
 	if slices.ContainsFunc(args, func(arg string) bool { return locator.SchemeOf(arg).TLS }) {
 		go func() { _, _ = x509.SystemCertPool() }() // package x509 keeps the result and the error

@@ -13,8 +13,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The records that came with format 2 are in the data folder of a second service: a warm set, a
-// link with a budget, and an open completion group with more members than fit into its record.
+// The record types that format 2 added are in the data folder of a second service: a warm set, a
+// link with a budget, and an open completion group with more members than fit in its record.
 
 const (
 	format2Config = "format2.yaml"
@@ -74,7 +74,8 @@ func (r *released) finishFormat2() {
 	if _, err := c.RunWarmSet(ctx, "models"); err != nil {
 		r.Fatal(err)
 	}
-	// The unpacked file has another inode than the recorded one, so it may be downloaded again.
+	// The inode of the unpacked file differs from the recorded inode, so the file may be downloaded
+	// again.
 	r.awaitWarmSet(c, pb.WarmItem_NEW, pb.WarmItem_UNCHANGED)
 
 	large, err := c.CompletionGroup(ctx, "large")

@@ -37,7 +37,7 @@ type released struct {
 	server          *releasedServer
 }
 
-// TestReleasedState continues the transfers in the states of released versions, and checks their
+// TestReleasedState resumes the transfers in the states of released versions, and checks their
 // results.
 func TestReleasedState(t *testing.T) {
 	t.Parallel()
@@ -70,10 +70,10 @@ func TestReleasedState(t *testing.T) {
 	}
 }
 
-// finishCommands runs the commands again that were interrupted.
+// finishCommands reruns the interrupted commands.
 func (r *released) finishCommands() {
-	// The record of a completed download is deleted after a week. Without its result the command
-	// must work either way.
+	// The record of a completed download is deleted after a week. Once the result is removed, the
+	// command must work with or without the record.
 	if err := os.Remove(r.path("got/whole")); err != nil {
 		r.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func (r *released) finishCommands() {
 	r.checkResumed("interrupted")
 }
 
-// finishService runs the node again that was killed.
+// finishService restarts the killed node.
 func (r *released) finishService() {
 	ctx := r.Context()
 	c, stop := r.serve("--data-dir", "serve")
@@ -111,8 +111,8 @@ func (r *released) finishService() {
 		}
 	}
 	r.checkResumed("secret")
-	// The unpacked source is another file than the one that the upload began with, as its inode
-	// shows: it must not be sent as the rest of that one.
+	// The unpacked source has a different inode from the file that the upload began with, so it
+	// must not be sent as the rest of that file.
 	r.transfer(c.Resume(ctx, "upload"))
 	r.wait(c, "upload", func(t *pb.Transfer) bool { return client.Terminal(t.GetStatus()) })
 	if got := r.transfer(c.Get(ctx, "upload")); got.GetError().GetCode() != string(errcode.SourceChanged) {
@@ -204,7 +204,8 @@ func (r *released) writeService() {
 	if err := os.WriteFile(r.path("files/source"), releasedFile("source"), 0o600); err != nil {
 		r.Fatal(err)
 	}
-	// Archives have whole seconds only, and an upload sends the source as of a certain time.
+	// Archives store whole seconds only, and an upload requires its source to keep the same
+	// modification time.
 	if err := os.Chtimes(r.path("files/source"), time.Unix(1_700_000_000, 0), time.Unix(1_700_000_000, 0)); err != nil {
 		r.Fatal(err)
 	}
@@ -391,7 +392,7 @@ func (r *released) transfer(t *pb.Transfer, err error) *pb.Transfer {
 	return t
 }
 
-// wait watches a transfer until its state is as wanted.
+// wait watches a transfer until its state satisfies the condition.
 func (r *released) wait(c *client.Client, id string, as func(*pb.Transfer) bool) {
 	r.Helper()
 	ctx, cancel := context.WithCancel(r.Context())

@@ -18,8 +18,8 @@ import (
 	"godwit/internal/webhook"
 )
 
-// releasedAddr is where the server of the released states listens: their
-// records name it. Nobody else uses this address of the loopback network.
+// releasedAddr is the server address that the records of the released states name. Nothing else
+// uses this loopback address.
 const releasedAddr = "127.71.11.48:7411"
 
 // Secrets that are sealed in the released states.
@@ -32,8 +32,8 @@ const (
 // releasedFileSize is large enough for several parts.
 const releasedFileSize = 10 << 20
 
-// releasedFile is the content of a file: mostly zeros, so that states are small,
-// but no page is like another.
+// releasedFile returns the content of a file. It is mostly zeros, so that states are small, but no
+// two pages are equal.
 func releasedFile(name string) []byte {
 	content := make([]byte, releasedFileSize)
 	for at := 0; at < len(content); at += 4096 {
@@ -43,16 +43,15 @@ func releasedFile(name string) []byte {
 	return content
 }
 
-// releasedServer serves the files below /files/, takes uploads by tus and receives
-// webhooks.
+// releasedServer serves the files below /files/, accepts tus uploads and receives webhooks.
 type releasedServer struct {
-	// half stops each upload and each file half-way, except those called whole, done and warm,
-	// and omits those called missing.
+	// half stops each upload and each file half-way, except the files named whole, done and warm.
+	// It also omits the files named missing.
 	half bool
 
 	mu     sync.Mutex // guards what follows
 	served map[string]int
-	// again counts the bytes sent of the first MiB, which an interrupted download already has.
+	// again counts the bytes sent from the first MiB, which an interrupted download already has.
 	again   map[string]int
 	uploads map[string][]byte
 	hooks   int
@@ -197,7 +196,7 @@ func (f *releasedServer) form(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// hook takes deliveries that are signed with the secret.
+// hook accepts deliveries that are signed with the secret.
 func (f *releasedServer) hook(_ http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err == nil {

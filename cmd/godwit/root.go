@@ -39,7 +39,8 @@ interruption or a crash, run the same command again to resume.`,
 		},
 		Args: cobra.ArbitraryArgs,
 	}
-	// Not cobra's own flag: its template has the linker keep every method of the program.
+	// This is not cobra's own version flag, whose template makes the linker keep every method of
+	// the program.
 	version := root.Flags().BoolP("version", "v", false, "show the version")
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -56,7 +57,7 @@ interruption or a crash, run the same command again to resume.`,
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SetFlagErrorFunc(cli.FlagError)
-	// To define the flags of all commands takes 3 ms.
+	// Defining the flags of all commands takes 3 ms.
 	switch {
 	case len(a.Args) > 0 && a.Args[0] == "get":
 		root.AddCommand(create.NewGet(a))

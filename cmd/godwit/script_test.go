@@ -34,16 +34,16 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"godwit": main})
 }
 
-// TestScript runs the command as a process. $API is a server with a few
-// transfers in all states and a few nodes, $DEAD the address of none, $ORIGIN a web server with
-// the same content of 12 MiB, three parts, under every path, $SHA256 its digest.
+// TestScript runs the command as a process. $API is a server with a few nodes and a few transfers
+// in all states. $DEAD is an address without a server. $ORIGIN is a web server that has the same
+// content (12 MiB, three parts) under every path, and $SHA256 is the digest of that content.
 func TestScript(t *testing.T) {
 	// S3 URLs lead to an unused address of this machine.
 	runScripts(t, "testdata/script", 12<<20, map[string]string{"AWS_ENDPOINT_URL": "http://127.0.0.1:1"})
 }
 
-// TestScriptS3 has a real store besides, whose buckets are folders of $BUCKETS, and another at
-// $OTHER_ENDPOINT with those of $OTHER_BUCKETS.
+// TestScriptS3 adds two real S3 stores. The buckets of the first are folders in $BUCKETS. The
+// second is at $OTHER_ENDPOINT, with its buckets in $OTHER_BUCKETS.
 func TestScriptS3(t *testing.T) {
 	store, other := s3test.StartVersity(t), s3test.StartVersity(t)
 	store.Bucket(t, "results")
@@ -106,7 +106,7 @@ func setUp(env *testscript.Env, size int64) error {
 	return nil
 }
 
-// scriptTimeout bounds what a script waits for.
+// scriptTimeout bounds each wait of a script.
 const scriptTimeout = time.Minute
 
 type (
@@ -161,16 +161,16 @@ func stopServer(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(ts.Value(serversKey{}).(map[string]*background)[args[0]].stop())
 }
 
-// commandOrigin makes the origin behave, or waits for it:
+// commandOrigin sets the behavior of the origin, or waits for the origin:
 //
-//	origin rate SIZE        bytes a second for each connection
-//	origin stall OFFSET     all but the part that holds this byte
-//	origin hold OFFSET      the same, until the next line, once in a script
+//	origin rate SIZE        bytes per second for each connection
+//	origin stall OFFSET     serve all but the part that holds this byte
+//	origin hold OFFSET      the same until origin release, once per script
 //	origin release
 //	origin reset            forget what was served
 //	origin well             no faults from now on
-//	origin status N         answer N
-//	origin served SIZE      wait until so many bytes were served
+//	origin status N         respond with status N
+//	origin served SIZE      wait until SIZE bytes were served
 func commandOrigin(ts *testscript.TestScript, neg bool, args []string) {
 	origin := ts.Value(originKey{}).(*webtest.Origin)
 	size := func() int64 {

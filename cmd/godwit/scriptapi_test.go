@@ -23,7 +23,7 @@ type scriptTransfers struct {
 	order []string
 }
 
-// scriptAPI starts a server for scripts, with nodes, groups and tasks besides.
+// scriptAPI starts a server for scripts, which also has nodes, groups and tasks.
 func scriptAPI(nodes *scriptNodes) (url string, stop func()) {
 	size := int64(10)
 	s := &scriptTransfers{Transfers: apitest.Transfers{ByID: map[string]*pb.Transfer{}}}
@@ -65,7 +65,7 @@ func (s *scriptTransfers) GetTransfer(_ context.Context, r *connect.Request[pb.G
 	return nil, apitest.Refusal(connect.CodeNotFound, "transfer.not_found")
 }
 
-// ListTransfers has two transfers a page, whatever is asked for.
+// ListTransfers returns two transfers per page, regardless of the request.
 func (s *scriptTransfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
 	page := &pb.ListTransfersResponse{}
 	passed := r.Msg.GetPageToken() == ""
@@ -126,7 +126,7 @@ func (s *scriptTransfers) ExplainTransfer(_ context.Context, r *connect.Request[
 	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: s.ByID[r.Msg.GetId()], Reasons: []string{"You paused it."}}), nil
 }
 
-// WatchTransfers does not end while a named transfer has not ended.
+// WatchTransfers returns only when all named transfers have ended.
 func (s *scriptTransfers) WatchTransfers(ctx context.Context, r *connect.Request[pb.WatchTransfersRequest], out *connect.ServerStream[pb.WatchTransfersResponse]) error {
 	wait := false
 	for _, id := range r.Msg.GetIds() {

@@ -12,8 +12,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// freeAddresses sets variables to addresses of this machine that nobody listens
-// on: free VARIABLE...
+// freeAddresses sets variables to unused local addresses: free VARIABLE...
 func freeAddresses(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: free VARIABLE...")
@@ -23,8 +22,8 @@ func freeAddresses(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// untilPrinted runs a program again and again until it ends well and its output
-// matches: until PATTERN PROGRAM [ARG...]
+// untilPrinted reruns a program until it succeeds and its output matches: until PATTERN PROGRAM
+// [ARG...]
 func untilPrinted(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: until PATTERN PROGRAM [ARG...]")
@@ -47,8 +46,7 @@ func untilPrinted(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// ageFiles makes files look as if nothing had been done to them for two days:
-// age PATTERN...
+// ageFiles makes files look untouched for two days: age PATTERN...
 func ageFiles(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
 		ts.Fatalf("usage: age PATTERN...")

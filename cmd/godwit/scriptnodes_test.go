@@ -15,8 +15,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// scriptNodes are the members of a cluster. A drain of n1 is done at once, one
-// of any other node never.
+// scriptNodes are the members of a cluster. A drain of n1 finishes immediately; a drain of any
+// other node never finishes.
 type scriptNodes struct {
 	godwitv1connect.UnimplementedClusterServiceHandler
 	mu      sync.Mutex // guards members

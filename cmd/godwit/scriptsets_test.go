@@ -16,8 +16,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// scriptSets keeps groups, completion groups and tasks. Nothing fires: a group
-// that is waited for has ended, or never ends.
+// scriptSets keeps groups, completion groups and tasks. Nothing fires, so an awaited group has
+// either already ended or never ends.
 type scriptSets struct {
 	godwitv1connect.UnimplementedCompletionServiceHandler
 	godwitv1connect.UnimplementedGroupServiceHandler

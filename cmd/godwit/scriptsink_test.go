@@ -31,7 +31,7 @@ func startSink(env *testscript.Env) {
 	env.Setenv("SINK", server.URL)
 }
 
-// ServeHTTP stores the body of a request, if it has one, and answers with its size.
+// ServeHTTP stores the body of a request, if it has one, and responds with its size.
 func (s *sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodOptions || r.Method == http.MethodHead {
 		return
@@ -57,11 +57,11 @@ func (s *sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, "%s with %d bytes, %s, key %q\n", r.Method, len(body), r.Header.Get("Content-Type"), r.Header.Get("Idempotency-Key"))
 }
 
-// cut as a status breaks the connection after the body.
+// cut is a pseudo status that closes the connection after the body.
 const cut = 1
 
-// commandSink makes the sink answer with a status: sink status N; 0 for 201, 1 for
-// no answer.
+// commandSink sets the status of the sink's responses: sink status N. 0 means 201, and 1 means no
+// response.
 func commandSink(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 || args[0] != "status" {
 		ts.Fatalf("usage: sink status N")

@@ -72,7 +72,8 @@ func commandPaths(cmd *cobra.Command) (paths []string) {
 // secretMarker is the beginning of every planted secret.
 const secretMarker = "Zq7Kx9Wv2Jm4"
 
-// plant returns the secret of an input. It has the name of the input, which a failure shows.
+// plant returns the secret for an input. The secret contains the input's name, so that a failure
+// shows the name.
 func plant(name string) string { return secretMarker + name + "8Rt" }
 
 // formsOf returns a secret as it is, in hexadecimal, and in Base64 at each of the three offsets
@@ -89,7 +90,8 @@ func formsOf(secret string) []string {
 
 var percentEscape = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
 
-// findSecret returns about where a text has one of the forms, also percent-encoded, or -1.
+// findSecret returns the approximate position of any of the forms in text, plain or
+// percent-encoded, or -1.
 func findSecret(text string, forms []string) int {
 	contains := func(text string) int {
 		for _, form := range forms {
@@ -245,7 +247,8 @@ func (r *secretRun) await(what string, holds func() bool) {
 	}
 }
 
-// withFlags adds format, log level, and service or data folder, as far as a command has these flags.
+// withFlags adds the flags for format, log level, and service or data folder, if the command has
+// them.
 func (r *secretRun) withFlags(args []string) []string {
 	cmd, _, _ := r.root.Find(args)
 	r.world.commands.Store(cmd.CommandPath(), true)
@@ -285,8 +288,8 @@ func (r *secretRun) searchAPI() {
 	}
 }
 
-// searchFiles searches names and content of the files in a folder. Finding the public text shows
-// that records can be searched at all, and are not compressed, for example.
+// searchFiles searches the names and content of the files in a folder. It must find the public
+// text, which proves that records are searchable and not, for example, compressed.
 func (r *secretRun) searchFiles(folder, public string) {
 	readable := false
 	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {

@@ -35,7 +35,8 @@ type secretWorld struct {
 	keys []txtar.File
 	// forms are the texts that must not be found.
 	forms []string
-	// requests is all that the web server has received, traces and events the bodies of those kinds.
+	// requests holds everything that the web server has received. traces and events hold the bodies
+	// of trace and event requests.
 	requests, traces, events lockedBuffer
 	// commands has the commands that were run.
 	commands sync.Map
@@ -73,7 +74,7 @@ func newSecretWorld(t *testing.T) *secretWorld {
 	return w
 }
 
-// makeKeys makes a webhook secret, and a private key for TLS and SSH whose public key it returns.
+// makeKeys creates a webhook secret and a private key for TLS and SSH. It returns the public key.
 func (w *secretWorld) makeKeys(t *testing.T) ssh.PublicKey {
 	check := func(err error) {
 		if err != nil {
@@ -101,7 +102,7 @@ func (w *secretWorld) makeKeys(t *testing.T) ssh.PublicKey {
 	return public
 }
 
-// ServeHTTP is origin, upload server, proxy, webhook receiver, resolver and collector of traces.
+// ServeHTTP acts as origin, upload server, proxy, webhook receiver, resolver and trace collector.
 func (w *secretWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	head, _ := httputil.DumpRequest(r, false)
 	body, _ := io.ReadAll(r.Body)

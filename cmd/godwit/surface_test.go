@@ -24,9 +24,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestReleasedSurface checks that commands, flags, exit codes, the API, metrics and the exports of
-// package client that a released version had still exist. A release adds new ones to the list.
-// Defaults stay too, but for those of newDefaults.
+// TestReleasedSurface checks that the commands, flags, exit codes, API, metrics and exports of
+// package client of a released version still exist. Each release adds its new items to the list.
+// Defaults must not change either, except as listed in newDefaults.
 func TestReleasedSurface(t *testing.T) {
 	const list = "testdata/released/surface.txt"
 	now := surface(t)
@@ -48,14 +48,14 @@ func TestReleasedSurface(t *testing.T) {
 	}
 }
 
-// newDefaults are defaults that changed since a release. Together they notice a lost node as soon as
-// the old ones.
+// newDefaults are the defaults that changed since a release. Together they detect a lost node as
+// quickly as the old defaults.
 var newDefaults = strings.NewReplacer(
 	`--gossip-probe-interval - duration, default "500ms"`, `--gossip-probe-interval - duration, default "1s"`,
 	`--gossip-suspicion - int, default "4"`, `--gossip-suspicion - int, default "1"`,
 )
 
-// surface lists the public interfaces of godwit, one a line.
+// surface lists the public interfaces of godwit, one per line.
 func surface(t *testing.T) []string {
 	lines := commandSurface(newRoot(&cli.App{}))
 	codes := []string{

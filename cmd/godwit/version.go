@@ -27,8 +27,8 @@ type build struct {
 
 func (b build) String() string { return fmt.Sprintf("godwit %s, %s, %s", b.Version, b.Go, b.Platform) }
 
-// thisBuild reads what the Go tool recorded in the program: the tag or the commit
-// of the repository, or of the module where another one requires it.
+// thisBuild returns the build information that the Go tool recorded: the tag or commit of the
+// repository, or of this module if it is a dependency of another module.
 func thisBuild() build {
 	b := build{Version: cmp.Or(version, "unknown"), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/net/webdav"
 )
 
-// A name that looks like it has an escape is decoded neither too often nor too seldom on the way from a
-// folder to a WebDAV server and back.
+// A name that looks escaped is decoded exactly the right number of times on the way from a folder
+// to a WebDAV server and back.
 func TestWebDAVRoundTrip(t *testing.T) {
 	const name = "a b%41#.txt"
 	t.Chdir(t.TempDir())

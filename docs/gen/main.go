@@ -1,10 +1,10 @@
-// Command gen writes docs/errors.md from the table of codes in package
-// errcode. Run it from the root of the repository:
+// Command gen writes docs/errors.md from the table of codes in package errcode. Run it from the
+// root of the repository:
 //
 //	go run ./docs/gen
 //
-// Its tests fail when the page is not current, and when docs/limits.md says of
-// a constant what the code does not.
+// Its tests fail if the page is out of date, or if a constant in docs/limits.md differs from the
+// code.
 package main
 
 import (
@@ -26,7 +26,7 @@ func main() {
 	}
 }
 
-// preface stands before the table of codes.
+// preface precedes the table of codes.
 const preface = `# Errors and exit codes
 
 <!-- Written by go run ./docs/gen. Do not edit. -->
@@ -82,7 +82,7 @@ func errorsPage(codes []errcode.Info) []byte {
 	return out.Bytes()
 }
 
-// commandCodes are the codes that commands and the client give by themselves.
+// commandCodes are the codes that originate in commands and the client.
 const commandCodes = `
 ## Codes of the command line
 

@@ -1,4 +1,4 @@
-// Package caller carries in a context who made a request, and in which namespace.
+// Package caller stores the name and the namespace of a request's caller in a context.
 package caller
 
 import (

@@ -62,7 +62,7 @@ func (f ChecksumFile) addManifestLine(words []string) {
 	}
 }
 
-// addLine adds a line with one checksum. Algorithm is that of its section, or "".
+// addLine adds a line with one checksum. algorithm is the algorithm of the line's section, or "".
 func (f ChecksumFile) addLine(line, algorithm string) {
 	line, escaped := strings.CutPrefix(line, `\`)
 	digits, name := line, ""
@@ -115,10 +115,10 @@ func (f ChecksumFile) ByPath() (map[string]content.Checksum, *errcode.Error) {
 	return strongest, nil
 }
 
-// Find returns the checksums of a download by the path of its URL or else of its destination, nil if
-// there are none. Of several paths with the same name, the one with the most folders in common
-// counts. If no line has a name, all lines apply. It fails with checksum.invalid if the lines that
-// match best contradict each other.
+// Find returns the checksums of a download by the path of its URL or else of its destination, or
+// nil if there are none. Among paths with the same name, the one with the most folders in common
+// takes precedence. If no line has a name, all lines apply. Find fails with checksum.invalid if the
+// best matching lines contradict each other.
 func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errcode.Error) {
 	folder := ""
 	if u, err := url.Parse(source); err == nil {
@@ -152,8 +152,8 @@ func bestMatch(lines []checksumLine, wanted string) (content.Checksums, *errcode
 	return sums, nil
 }
 
-// matchPaths returns 2 for each segment at the end that two paths share, plus 1 if that is all of the
-// listed path.
+// matchPaths scores 2 for each trailing segment that two paths share, plus 1 if the whole listed
+// path matches.
 func matchPaths(listed, wanted string) (score int) {
 	a, b := strings.Split(strings.TrimPrefix(listed, "/"), "/"), strings.Split(wanted, "/")
 	for len(a) > 0 && len(b) > 0 && a[len(a)-1] == b[len(b)-1] {

@@ -92,7 +92,7 @@ func isBlobName(value string) bool {
 // errUnsupported says that a value names an algorithm that cannot be computed.
 var errUnsupported = errors.New("the algorithm must be sha256, sha512, sha384, sha1 or md5")
 
-// readDigest reads one digest. Algorithm is the one that the name of its field gives, or "".
+// readDigest reads one digest. algorithm comes from the name of the field, or is "".
 func readDigest(algorithm, value string) (content.Checksum, error) {
 	if own, digits := cutPrefix(value); own != "" {
 		algorithm, value = own, digits

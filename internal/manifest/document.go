@@ -12,15 +12,16 @@ import (
 	"strings"
 )
 
-// unmarshalXML reads a document that is UTF-8 by now, whatever encoding it declares.
+// unmarshalXML reads a document that has already been converted to UTF-8, whatever encoding it
+// declares.
 func unmarshalXML(text []byte, into any) error {
 	d := xml.NewDecoder(bytes.NewReader(text))
 	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	return d.Decode(into)
 }
 
-// prefetchList is the XML that an IndirectContentUri of ContentPrefetcher leads to. Its
-// schema begins the name of the root with a capital, its example does not.
+// prefetchList is the XML document at an IndirectContentUri of ContentPrefetcher. The schema
+// capitalizes the name of the root element, but the documented example does not.
 type prefetchList struct {
 	XMLName xml.Name
 	URIs    []string `xml:"uri"`
@@ -67,7 +68,8 @@ func withoutComments(text []byte) []byte {
 	}
 }
 
-// listMembers are the names under which an object may have the array of its files, the best first.
+// listMembers are the names under which an object may have the array of its files, in order of
+// preference.
 var listMembers = []string{"files", "urls", "items", "entries"}
 
 // parseJSON reads an array of URLs or objects, which may also be a member of an object, or objects
@@ -99,7 +101,7 @@ func (b *builder) parseJSON(text []byte) error {
 	return nil
 }
 
-// readJSON returns the entries of a document, and the fields that stand outside of them.
+// readJSON returns the entries of a document, and the fields outside of the entries.
 func (b *builder) readJSON(text []byte) (list []any, outer []field, err error) {
 	var documents []any
 	d := json.NewDecoder(bytes.NewReader(text))

@@ -20,7 +20,7 @@ type field struct {
 	label, value string
 	// column is the position of a cell, counted from 1.
 	column int
-	// member: the field is no cell of a table.
+	// member is set if the field is not a table cell.
 	member bool
 	// object distinguishes the nested objects of a JSON entry; the entry itself is 0.
 	object int
@@ -37,7 +37,7 @@ func (f field) String() string {
 	return fmt.Sprintf("the column %.60q", f.label)
 }
 
-// isPlainURL reports whether the name of a field says that it has the URL of the entry.
+// isPlainURL reports whether the field's name marks it as the URL of the entry.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
 // file is a group of entries that one field of a row names: usually one entry, or several if the
@@ -62,7 +62,7 @@ func (b *builder) add(n int, fields []field) error {
 	if err != nil {
 		return err
 	}
-	// A digest that cannot be computed is judged after the others are known.
+	// An unsupported digest is handled after the other digests are known.
 	for _, late := range []bool{false, true} {
 		for i, f := range fields {
 			if f.value == "" || hasUnsupportedPrefix(f) != late || slices.ContainsFunc(files, func(x file) bool { return x.source == i }) {
@@ -95,7 +95,7 @@ func hasUnsupportedPrefix(f field) bool {
 	return algorithm != "" && !isSupported(algorithm)
 }
 
-// nameAlgorithms gives digests the algorithm that another field names for them.
+// nameAlgorithms assigns to digest fields the algorithm that another field names.
 func nameAlgorithms(fields []field) {
 	for _, naming := range fields {
 		if naming.role != roleAlgorithm {
@@ -209,8 +209,8 @@ func (b *builder) resolve(source string) string {
 	return b.base.ResolveReference(reference).String()
 }
 
-// isMirror reports whether a field has another URL of the file of a source field. A link to a home
-// page or a license must not be tried when the source fails.
+// isMirror reports whether f has another URL for the same file as source. A link to a home page or
+// a license must not be tried when the source fails.
 func isMirror(f, source field) bool {
 	switch {
 	case !onServer(f.value):
@@ -221,7 +221,8 @@ func isMirror(f, source field) bool {
 	return f.role == roleURL && strings.Trim(f.subject, "0123456789") == "" && locator.RemoteName(f.value) == locator.RemoteName(source.value)
 }
 
-// use applies a field to the file that it describes, or warns if the author may expect that.
+// use applies a field to the file that it describes. It warns about an unused field that the author
+// may expect to apply.
 func (b *builder) use(files []file, fields []field, f field) error {
 	var entries []Entry
 	if i := slices.IndexFunc(files, func(x file) bool { return x.subject == f.subject }); i >= 0 {
@@ -280,7 +281,8 @@ func (b *builder) addSize(e *Entry, f field) {
 	}
 }
 
-// name sets the destination of an entry. JSON has only "name" for that, without folders.
+// name sets the destination of an entry. In JSON, only "name" sets the destination, and without
+// folders.
 func (b *builder) name(e *Entry, fields []field, f field) error {
 	isName := func(f field) bool { return strings.EqualFold(f.label, "name") && f.value != "" }
 	switch {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/locator"
 )
 
-// lineParser reads a list that has one download a line.
+// lineParser reads a list that has one download per line.
 type lineParser struct {
 	*builder
 	// separator separates the cells of a line.
@@ -33,7 +33,7 @@ func (b *builder) parseLines(text string) error {
 	return nil
 }
 
-// maxRowLines is the number of lines in which the end of a quoted cell is looked for.
+// maxRowLines is how many lines are searched for the end of a quoted cell.
 const maxRowLines = 100
 
 // rowLength returns the number of lines of the first row. A quoted cell of a table may have line
@@ -56,8 +56,8 @@ func (p *lineParser) rowLength(lines []string) int {
 	return strings.Count(strings.TrimSuffix(text[:r.InputOffset()], "\n"), "\n") + 1
 }
 
-// isBlank reports whether a character around a text is ignored: white space, also that of web
-// pages, and characters without width.
+// isBlank reports whether a character is trimmed from a text. That applies to white space,
+// including the kinds used in web pages, and to zero-width characters.
 func isBlank(r rune) bool {
 	return unicode.IsSpace(r) || strings.ContainsRune("\u200B\u2060\uFEFF", r)
 }
@@ -102,8 +102,8 @@ func (p *lineParser) findHeading(lines []string) (skip int) {
 	return skip
 }
 
-// commentedHeading reads a heading that begins with #, as in the indexes of many archives. It counts
-// only if the row below it has as many cells, separated by tabs.
+// commentedHeading reads a heading that begins with #, as in the indexes of many archives. The
+// heading is used only if the next row has the same number of tab-separated cells.
 func (p *lineParser) commentedHeading(comment, row string) {
 	names, isComment := strings.CutPrefix(comment, "#")
 	cells := splitCells(strings.TrimLeft(names, "# "), '\t')
@@ -112,7 +112,7 @@ func (p *lineParser) commentedHeading(comment, row string) {
 	}
 }
 
-// maxTitleLines is the number of lines in which a heading is looked for.
+// maxTitleLines is how many lines are searched for a heading.
 const maxTitleLines = 1000
 
 // hasAddress reports whether the first word of any cell has a slash.
@@ -125,7 +125,7 @@ func hasAddress(line string) bool {
 
 const separators = "\t,;|"
 
-// heading reads a line that names the columns, and reports whether the line does.
+// heading reads the column names from a line, and reports whether the line is a heading.
 func (p *lineParser) heading(text string) bool {
 	if separator, found := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), "sep="); found && len(separator) == 1 {
 		p.separator = rune(separator[0])

@@ -36,8 +36,8 @@ type Entry struct {
 // List is the content of a list.
 type List struct {
 	Entries []Entry
-	// Warnings name the fields that are not used although the author may expect it, each field once.
-	// They contain no values.
+	// Warnings name each unused field that the author may expect to be used, once per field. They
+	// contain no values.
 	Warnings []string
 	// Metalink reports whether the list is a Metalink document.
 	Metalink bool
@@ -116,7 +116,8 @@ type builder struct {
 	base *url.URL
 	// names caches [parseName].
 	names map[string]fieldName
-	// unreadableSize: some size is not a number of bytes, so the others may have another unit too.
+	// unreadableSize is set if some size is not a number of bytes, so the other sizes may have a
+	// different unit too.
 	unreadableSize bool
 	// firstEmptyRow is the line of the first row that has no files, 0 for none.
 	firstEmptyRow int

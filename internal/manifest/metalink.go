@@ -37,7 +37,7 @@ type metalinkHash struct {
 }
 
 type metalinkURL struct {
-	// Priority, of version 4, is best when it is 1. Preference, of version 3, is best when it is 100.
+	// Priority is from version 4, and 1 is best. Preference is from version 3, and 100 is best.
 	Priority   int `xml:"priority,attr"`
 	Preference int `xml:"preference,attr"`
 	// Type, of version 3, is "bittorrent" for the URL of a torrent file.
@@ -45,7 +45,7 @@ type metalinkURL struct {
 	URL  string `xml:",chardata"`
 }
 
-// lowestPriority is that of a URL which has none (RFC 5854, section 4.2.17).
+// lowestPriority is the priority of a URL that declares none (RFC 5854, section 4.2.17).
 const lowestPriority = 999999
 
 // LooksLikeMetalink reports whether a file begins like a Metalink document.
@@ -81,8 +81,8 @@ func (b *builder) parseMetalink(text []byte) error {
 }
 
 // bestURLs returns as many URLs as a download can have, the best first. FTP comes after HTTP, which
-// can use several connections and tells versions apart. SFTP is left out, because a document must
-// not direct the user's SSH keys.
+// can use several connections and distinguishes versions. SFTP is omitted, because a document must
+// not control where the user's SSH keys are used.
 func (f *metalinkFile) bestURLs() []string {
 	all := slices.Concat(f.URLs, f.URLs3)
 	slices.SortStableFunc(all, func(a, b metalinkURL) int {

@@ -8,7 +8,7 @@ import (
 	"unicode"
 )
 
-// role is what a field says about a download.
+// role is the meaning of a field for a download.
 type role int
 
 const (
@@ -27,8 +27,8 @@ const (
 // fieldName is the meaning of the name of a column or JSON member.
 type fieldName struct {
 	role role
-	// subject is the rest of the name, which says what file is meant: "fastq" in "FASTQ_MD5". It is
-	// "" in names such as "md5sum" and "file_md5".
+	// subject is the rest of the name, which identifies the file, such as "fastq" in "FASTQ_MD5".
+	// It is "" in names such as "md5sum" and "file_md5".
 	subject string
 	// algorithm is the digest algorithm in the name, "" for none. It may be unsupported.
 	algorithm string
@@ -45,7 +45,7 @@ var (
 	digestWords    = []string{"checksum", "checksums", "hash", "hashes", "digest", "digests", "shasum", "integrity", "sri"}
 	algorithmWords = []string{"type", "algorithm", "algo", "alg", "method", "function", "name"}
 	sizeWords      = []string{"size", "bytes"}
-	// neutralWords do not say what file is meant.
+	// neutralWords do not identify a file.
 	neutralWords = []string{
 		"file", "download", "source", "content", "data", "object", "asset", "artifact", "of", "the", "in",
 		"check", "sum", "sums", "value", "hex", "base64", "b64", "expected", "computed", "supplied",

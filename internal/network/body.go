@@ -16,9 +16,8 @@ var (
 	errClosed   = errors.New("the body was closed")
 )
 
-// body delivers the bytes of an answer and watches how they come. Only time
-// spent waiting inside of Read counts: a caller may take as long as it likes
-// between two reads.
+// body delivers the bytes of a response and monitors their rate. Only time spent waiting inside
+// Read is measured, so a caller may take any time between two reads.
 type body struct {
 	x    *Exchange
 	host string
@@ -34,12 +33,12 @@ type body struct {
 	left   int64
 	err    error
 	closed bool
-	// waited and got are time and bytes in the present window.
+	// waited and got are the time and the bytes of the current window.
 	waited time.Duration
 	got    int64
 }
 
-// Body is the body of the answer, which has length bytes.
+// Body returns the body of the response, which has length bytes.
 func (x *Exchange) Body(length int64, c Config) io.ReadCloser {
 	b := &body{
 		x: x, host: x.host, rc: x.Response.Body, left: length,
@@ -89,7 +88,7 @@ func (b *body) watch(p []byte) (int, error) {
 	return n, err
 }
 
-// tooSlow closes the window when it is full.
+// tooSlow checks the rate when the current window is complete.
 func (b *body) tooSlow() error {
 	if b.waited < b.window {
 		return nil
@@ -102,8 +101,8 @@ func (b *body) tooSlow() error {
 	return &errcode.Error{Code: errcode.Slow, Message: "the server sends too slowly"}
 }
 
-// end makes sure that nothing follows the last byte. Where a Content-Length was
-// announced the transport has ended the body already.
+// end checks that nothing follows the last byte. With a Content-Length, the transport has already
+// ended the body.
 func (b *body) end() error {
 	var one [1]byte
 	n, err := b.watch(one[:])
@@ -116,7 +115,7 @@ func (b *body) end() error {
 	return b.explain(err)
 }
 
-// explain makes an *errcode.Error of anything but a clean end.
+// explain converts any error but a clean end to an *errcode.Error.
 func (b *body) explain(err error) error {
 	switch {
 	case err == nil:
@@ -150,8 +149,7 @@ func (b *body) Close() error {
 		b.x.drain(b.left)
 		b.err = &errcode.Error{Code: errcode.Internal, Op: "read", Subject: b.host, Message: "the body is closed", Err: errClosed}
 	}
-	// The bytes are delivered or given up: how the connection ends is nobody's
-	// concern.
+	// The bytes were delivered or abandoned, so an error from Close is irrelevant.
 	_ = b.rc.Close()
 	b.x.Cancel(errClosed)
 	return nil

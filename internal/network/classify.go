@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// OpenError says what an error of opening u was about.
+// OpenError classifies an error from opening u.
 func OpenError(err error, u *url.URL) *errcode.Error {
 	var e *errcode.Error
 	if !errors.As(err, &e) {
@@ -29,19 +29,19 @@ func OpenError(err error, u *url.URL) *errcode.Error {
 	return e
 }
 
-// failure is an error of the network and what is known of its circumstances.
+// failure is a network error with its known circumstances.
 type failure struct {
 	err error
 	// cause is why the exchange was canceled, nil if it was not.
 	cause error
-	// host was asked, through a proxy if that is not "".
+	// host is the target of the request; proxy is "" for a direct connection.
 	host, proxy string
-	// handshake: agreeing on TLS failed.
+	// handshake is set if the TLS handshake failed.
 	handshake bool
 }
 
-// classify gives a failure its code. The text of the error is dropped unless it
-// is known to hold no part of a request or an answer.
+// classify assigns a code to a failure. The text of the error is dropped unless it is known to
+// contain no part of a request or a response.
 func (f failure) classify() *errcode.Error {
 	var e *errcode.Error
 	var dns *net.DNSError
@@ -78,7 +78,8 @@ func (f failure) classify() *errcode.Error {
 	return fail(errcode.Reset, "the connection to "+peer+" was lost")
 }
 
-// peer names who the failure is about: the proxy until a connection to it is open.
+// peer returns the host that the failure concerns. Until the connection to a proxy is open, that is
+// the proxy.
 func (f failure) peer() string {
 	var op *net.OpError
 	if f.proxy != "" && errors.As(f.err, &op) && (op.Op == "dial" || op.Op == "proxyconnect") {
@@ -87,7 +88,7 @@ func (f failure) peer() string {
 	return "the server " + f.host
 }
 
-// canceled is the error of an exchange that was ended from our side.
+// canceled returns the error for an exchange that was canceled locally.
 func canceled(cause error, peer string) *errcode.Error {
 	switch {
 	case errors.Is(cause, ErrStall):
@@ -152,14 +153,13 @@ func isConnect(err error) bool {
 		errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// isOffline tells that this machine has no network, or no route: not that a
-// server does not answer.
+// isOffline reports whether this machine has no network or no route, as opposed to a server that
+// does not respond.
 func isOffline(err error) bool {
 	return errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.ENETDOWN) || errors.Is(err, syscall.EHOSTUNREACH)
 }
 
-// unreachableText tells the same of the resolver: net keeps only the text of what
-// happened on the way to it.
+// unreachableText is like isOffline for resolver errors, of which package net keeps only the text.
 func unreachableText(text string) bool {
 	for _, n := range []syscall.Errno{syscall.ENETUNREACH, syscall.ENETDOWN, syscall.EHOSTUNREACH} {
 		if strings.Contains(text, n.Error()) {
@@ -169,8 +169,8 @@ func unreachableText(text string) bool {
 	return false
 }
 
-// violation says what is wrong with an invalid response, and is "" for any other error. Package
-// net/http has no types for the errors of HTTP/2.
+// violation describes the defect of an invalid response, and returns "" for any other error.
+// Package net/http has no types for HTTP/2 errors.
 func violation(err error) string {
 	if invalid, ok := errors.AsType[*framing.Error](err); ok {
 		return invalid.Reason
@@ -192,8 +192,8 @@ func violation(err error) string {
 	return ""
 }
 
-// safeCause is the part of an error that is safe to keep: the number of a system
-// call's failure, the end of input, the end of a context.
+// safeCause returns the part of an error that is safe to keep: an errno, an EOF, or a context
+// error.
 func safeCause(err error) error {
 	var n syscall.Errno
 	if errors.As(err, &n) {

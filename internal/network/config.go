@@ -17,8 +17,8 @@ import (
 const (
 	defaultConnectTimeout = 30 * time.Second
 	defaultTLSTimeout     = 15 * time.Second
-	// defaultHeaderTimeout is for servers that make or fetch the content first; what
-	// can be asked for elsewhere or again has briefTimeout.
+	// defaultHeaderTimeout allows for servers that generate or fetch the content first. Requests
+	// that can be repeated or sent elsewhere use briefTimeout.
 	defaultHeaderTimeout = 15 * time.Minute
 	briefTimeout         = time.Minute
 	defaultStallTimeout  = 60 * time.Second
@@ -30,40 +30,39 @@ const (
 	defaultIdlePerHost   = 64
 	defaultReadBuffer    = 16 << 10
 
-	// expectTimeout is how long content waits for leave to be sent.
+	// expectTimeout is how long a request waits for "100 Continue" before it sends its content.
 	expectTimeout = 5 * time.Second
 	maxAddresses  = 16 // of one name, tried at most
-	// maxDrain is how much of a body is read only to use its connection again,
-	// in bytes, and drainTimeout for how long.
+	// maxDrain (in bytes) and drainTimeout limit how much of a body is read only to reuse its
+	// connection.
 	maxDrain     = 32 << 10
 	drainTimeout = time.Second
-	// fallbackDelay is how long one address has before the next is tried beside
-	// it (RFC 8305, section 5).
+	// fallbackDelay is how long a dial to one address may take before the next address is tried in
+	// parallel (RFC 8305, section 5).
 	fallbackDelay = 250 * time.Millisecond
 )
 
 // Config describes a Client. The zero value of each field means its default.
 type Config struct {
-	// Policy says which addresses may be connected to; the zero value is that of
-	// a server that allows nothing special.
+	// Policy decides which addresses may be connected to. The zero value is a server policy without
+	// exceptions.
 	Policy egress.Policy
-	// Network is how servers are reached where a request does not say it; of it
-	// only proxies count. Nothing in the environment is ever consulted.
-	// Behind a proxy the names are resolved there, so that the policy sees the
-	// proxy's own address, and of a URL, redirects included, literal addresses,
-	// ports, and names that mean the same everywhere. Where any other name leads,
-	// and so rebinding, is up to the proxy: it must have a policy of its own.
+	// Network has the default proxies for requests that specify none; its other fields are ignored.
+	// The environment is never consulted. A proxy resolves names itself, so the policy checks only
+	// the proxy's own address and, in URLs and redirects, literal addresses, ports, and names that
+	// mean the same everywhere. For all other names, and thus against DNS rebinding, the proxy
+	// needs its own policy.
 	Network remote.Network
-	// RootCAs are the authorities trusted, nil for those of the system.
+	// RootCAs are the trusted CAs, nil for the system's CAs.
 	RootCAs *x509.CertPool
-	// HTTP2 offers HTTP/2 to sources. Off by default: several connections to one host are
-	// what makes ranges fast, and HTTP/2 would put them all on one; it also costs
-	// twice the CPU a byte (BenchmarkRead).
+	// HTTP2 offers HTTP/2 to sources. It is off by default, because ranges are fast only with
+	// several connections to a host, and HTTP/2 would put all ranges on one connection. It also
+	// takes twice the CPU time per byte (BenchmarkRead).
 	HTTP2 bool
-	// Login tells the user's login at a host that a mirror or redirect leads to; nil
-	// for none.
+	// Login returns the user's login for a host that a mirror or redirect leads to. It may be nil.
 	Login func(host string) (name, password string, ok bool)
-	// Cookies are those of a command, for its downloads from http:// and https:// URLs; nil for none.
+	// Cookies holds a command's cookies for its downloads from http:// and https:// URLs; nil for
+	// none.
 	Cookies *cookies.Jar
 	// UserAgent is sent unless the user's headers have one. Default "godwit".
 	UserAgent string
@@ -74,18 +73,19 @@ type Config struct {
 	StallTimeout   time.Duration // without a byte of the body, default 60 s
 	IdleTimeout    time.Duration // of a kept connection, default 90 s
 
-	// MinRate is in bytes a second, over RateWindow of reading; default 1 KiB/s
-	// over 60 s, none when negative.
+	// MinRate is in bytes per second, measured over RateWindow of reading. The default is 1 KiB/s
+	// over 60 s; a negative value disables the check.
 	MinRate    int64
 	RateWindow time.Duration
 	// MaxHeaderBytes bounds a response header, default 256 KiB.
 	MaxHeaderBytes int64
-	// MaxRedirects of one Open, default 50, none when negative.
+	// MaxRedirects limits the redirects of one Open. The default is 50; a negative value allows
+	// none.
 	MaxRedirects int
 	// MaxIdlePerHost is how many idle connections are kept for a host, default 64.
 	MaxIdlePerHost int
-	// ReadBuffer of a connection in bytes, default 16 KiB. Reads at least as
-	// large bypass it, so that a larger one costs memory and saves nothing.
+	// ReadBuffer is the size of a connection's read buffer in bytes, 16 KiB by default. Reads of at
+	// least this size bypass the buffer, so a larger buffer costs memory without benefit.
 	ReadBuffer int
 
 	// Lookup resolves a name, nil for the system's resolver.
@@ -97,8 +97,8 @@ type Config struct {
 	OneRequest bool
 }
 
-// Patience is how long the answer to a request may take to begin. One that is brief can
-// be asked for elsewhere, or again.
+// Patience returns how long to wait for the start of a response. brief marks a request that can be
+// repeated or sent elsewhere.
 func (c *Config) Patience(n remote.Network, brief bool) time.Duration {
 	most := cmp.Or(n.FirstByteTimeout, c.HeaderTimeout)
 	if brief {

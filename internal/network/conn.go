@@ -12,17 +12,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// endConn is a connection that remembers what net/http does not tell: whether anything was written.
+// endConn is a connection that tracks whether anything was written, which net/http does not report.
 //
-// It also says how long writing may stand still, and tells that it failed only
-// when all that the server had sent was read: a server that refuses content
-// answers and closes, and its answer is worth more than the reset that follows.
+// It also limits how long a write may stall, and delays a write error until all data from the
+// server has been read. A server that rejects content responds and closes, and its response is more
+// useful than the reset that follows.
 type endConn struct {
 	net.Conn
 	stallAfter time.Duration
 	written    atomic.Int64
-	// deadline: somebody else has set one for writing. broken: writing failed, and
-	// TLS need not try to say goodbye.
+	// deadline is set if a caller has set a write deadline. broken is set if a write failed, so TLS
+	// need not send its closing alert.
 	deadline, broken atomic.Bool
 	over             chan struct{} // closed when nothing more can be read
 	once             sync.Once
@@ -42,7 +42,7 @@ func (c *endConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write implements io.Writer. It may take long, but not without any progress.
+// Write implements io.Writer. A write may take any time as long as it makes progress.
 func (c *endConn) Write(p []byte) (int, error) {
 	if c.broken.Load() {
 		return 0, net.ErrClosed
@@ -57,7 +57,7 @@ func (c *endConn) Write(p []byte) (int, error) {
 func (c *endConn) write(p []byte) (n int, err error) {
 	for {
 		if !c.deadline.Load() {
-			// It fails where the connection is closed, as writing does.
+			// This fails only on a closed connection, where the write fails too.
 			_ = c.Conn.SetWriteDeadline(time.Now().Add(c.stallAfter))
 		}
 		once, err := c.Conn.Write(p[n:])
@@ -107,7 +107,8 @@ func (c *endConn) Close() error {
 	return c.Conn.Close()
 }
 
-// innermost is the endConn that c is, or has under its TLS; nil for none.
+// innermost returns c, or the connection under c's TLS layer, as an endConn. It returns nil if
+// there is none.
 func innermost(c net.Conn) *endConn {
 	for {
 		switch x := c.(type) {

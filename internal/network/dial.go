@@ -32,8 +32,8 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	targets := make([]netip.AddrPort, len(addrs))
 	for i, a := range addrs {
 		targets[i] = netip.AddrPortFrom(a, uint16(n))
-		// One denied address denies the name: which one is used would be up to
-		// whoever answers for it.
+		// One denied address denies the name, because the name's DNS server could control which
+		// address is used.
 		if err := d.config.Policy.CheckAddr(targets[i]); err != nil {
 			return nil, err
 		}
@@ -61,8 +61,8 @@ func (d *dialer) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	return addrs, nil
 }
 
-// alternate orders addresses so that families take turns, beginning with that
-// of the first (RFC 8305, section 4).
+// alternate interleaves the address families, starting with the family of the first address (RFC
+// 8305, section 4).
 func alternate(all []netip.AddrPort) []netip.AddrPort {
 	var first, second []netip.AddrPort
 	for _, a := range all {
@@ -84,8 +84,7 @@ func alternate(all []netip.AddrPort) []netip.AddrPort {
 	return ordered
 }
 
-// connect opens one connection. The policy is asked once more, about the address
-// that the socket is really given.
+// connect opens one connection. It checks the policy again, against the socket's actual address.
 func (d *dialer) connect(ctx context.Context, network string, target netip.AddrPort) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, d.config.ConnectTimeout)
 	defer cancel()

@@ -16,26 +16,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Exchange is one request and its answer. Its context lives until the body is
-// closed; canceling it is how a time-out reaches a blocked read.
+// Exchange is one request and its response. Its context lives until the body is closed; a timeout
+// interrupts a blocked read by canceling the context.
 type Exchange struct {
 	Context context.Context
 	Cancel  context.CancelCauseFunc
-	// host is asked, through a proxy if that is not "".
+	// host is the target of the request; proxy is "" for a direct connection.
 	host, proxy string
 	// Response is nil until there is one.
 	Response *http.Response
 	isHEAD   atomic.Bool
-	// The transport's own goroutines set what follows: whether a handshake
-	// failed, the connection in use, and how many bytes were written to it before
-	// this.
+	// The transport's goroutines set the following fields: whether a handshake failed, the
+	// connection in use, and how many bytes were written to the connection before this request.
 	handshakeFailed atomic.Bool
 	conn            atomic.Pointer[endConn]
 	before          atomic.Int64
-	// Informed is told of informational answers of an upload.
+	// Informed is called for each informational response to an upload.
 	Informed func(status int, header http.Header)
-	// most is how long the server may say nothing once it has the whole request,
-	// which silence measures; 0 for any time.
+	// most is how long the server may be silent after receiving the whole request, 0 for no limit.
+	// silence measures this time.
 	most           time.Duration
 	silence        *time.Timer
 	sent, answered atomic.Bool
@@ -56,7 +55,7 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 			x.sent.Store(info.Err == nil)
 			x.wait()
 		},
-		// There may be any number of them (RFC 9110, section 15.2).
+		// A server may send any number of 1xx responses (RFC 9110, section 15.2).
 		Got1xxResponse: func(status int, header textproto.MIMEHeader) error {
 			x.wait()
 			if x.Informed != nil {
@@ -68,8 +67,8 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	return x
 }
 
-// Expect ends the exchange if the server, once it has the whole request, says
-// nothing for so long. An informational answer says that it is at work.
+// Expect cancels the exchange if the server is silent for most after receiving the whole request.
+// An informational response counts as activity.
 func (x *Exchange) Expect(most time.Duration) {
 	x.most = most
 	x.silence = time.AfterFunc(most, panics.Guard(x.Context, func() {
@@ -80,14 +79,14 @@ func (x *Exchange) Expect(most time.Duration) {
 	x.silence.Stop()
 }
 
-// wait begins the time for an answer anew.
+// wait restarts the response timer.
 func (x *Exchange) wait() {
 	if x.most > 0 && x.sent.Load() && !x.answered.Load() {
 		x.silence.Reset(x.most)
 	}
 }
 
-// Heard ends that time: there is an answer, or there will be none.
+// Heard stops the response timer, because a response has arrived or none will.
 func (x *Exchange) Heard() {
 	x.answered.Store(true)
 	x.silence.Stop()
@@ -103,8 +102,7 @@ func (x *Exchange) took(conn net.Conn) {
 	}
 }
 
-// Wrote tells that some of the request was written, so that the server may
-// have carried it out.
+// Wrote reports whether any of the request was written, so that the server may have executed it.
 func (x *Exchange) Wrote() bool {
 	c := x.conn.Load()
 	return c != nil && c.written.Load() > x.before.Load()
@@ -115,22 +113,22 @@ func (x *Exchange) Explain(err error) *errcode.Error {
 	return failure{err: err, cause: context.Cause(x.Context), host: x.host, proxy: x.proxy, handshake: x.handshakeFailed.Load()}.classify()
 }
 
-// Discard gets rid of an answer that is not wanted. A short body is read, within
-// bounds, because its connection is worth more.
+// Discard discards an unwanted response. A short body is read, within limits, so that the
+// connection can be reused.
 func (x *Exchange) Discard() {
 	x.drain(x.Response.ContentLength)
 	_ = x.Response.Body.Close()
 	x.Cancel(nil)
 }
 
-// drain reads left more bytes, if they are few and come at once.
+// drain reads the remaining left bytes, if they are few and arrive promptly.
 func (x *Exchange) drain(left int64) {
 	if left < 0 || left > maxDrain {
 		return
 	}
 	t := time.AfterFunc(drainTimeout, func() { x.Cancel(errDrain) })
 	defer t.Stop()
-	// Whatever goes wrong shows in the connection not being used again.
+	// After an error, the connection is simply not reused.
 	_, _ = io.CopyN(io.Discard, x.Response.Body, maxDrain+1)
 }
 

@@ -48,7 +48,7 @@ type loginState struct {
 }
 
 type refusal struct {
-	// began is the start of the attempt, and at its end.
+	// began is when the attempt started; at is when it ended.
 	began, at time.Time
 	folder    string
 	err       errcode.Error
@@ -63,8 +63,8 @@ func Retried(ctx context.Context, failed time.Time) context.Context {
 }
 
 // Connect calls login, which connects to a server and logs in, unless the account was just refused.
-// Account has the server, the credentials and the network settings. A refusal is an error with the
-// code errcode.Login.
+// account identifies the server, the credentials and the network settings. A refusal is an error
+// with the code errcode.Login.
 func (l *Logins) Connect(ctx context.Context, account any, login func() error) error {
 	a, e := l.begin(ctx, account, "", loginWait)
 	if e != nil {
@@ -82,12 +82,12 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	return err
 }
 
-// Request begins an HTTP request to u with the headers of a user, or returns the error of an earlier
-// request with the same password. The caller ends the attempt.
+// Request begins an HTTP request to u with a user's headers, or returns the error of an earlier
+// request with the same password. The caller must end the attempt.
 //
-// Status 401 may concern a single file or method. It therefore counts only for its method, only if the
-// server has accepted no such request, and at first only for the folder of the file, unless wholeServer
-// is set.
+// Status 401 may concern a single file or method. It therefore applies only to its method, only if
+// the server has accepted no such request, and at first only to the folder of the file, unless
+// wholeServer is set.
 func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []remote.Header, n remote.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
 	if _, password, _ := remote.Login(headers); password == "" {
 		return nil, nil
@@ -164,8 +164,8 @@ func (l *Logins) stateOf(key [sha256.Size]byte) *loginState {
 
 func (s *loginState) isAccepted() bool { return time.Since(s.acceptedAt) < acceptanceMemory }
 
-// refusalFor returns a copy of the error that applies to a folder, or nil. Only recent refusals of
-// attempts that began after a time count.
+// refusalFor returns a copy of the error that applies to a folder, or nil. It considers only recent
+// refusals of attempts that began after the given time.
 func (s *loginState) refusalFor(folder string, after time.Time) *errcode.Error {
 	count := 0
 	for _, r := range s.refusals {
@@ -214,7 +214,7 @@ func (a *LoginAttempt) Responded(status int, refusal func() *errcode.Error) {
 	}
 }
 
-// End lets the attempts proceed that wait for this one.
+// End releases the attempts that wait for this one.
 func (a *LoginAttempt) End() {
 	a.update(func(s *loginState) {
 		if a.trial != nil {

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// CheckProxy refuses early a proxy at a literal address that the policy denies. Its
-// name is judged at every dial.
+// CheckProxy rejects a proxy early if it has a literal address that the policy denies. A proxy's
+// host name is checked at every dial.
 func CheckProxy(p egress.Policy, raw string) error {
 	u, e := parseProxy(raw)
 	if e != nil {
@@ -67,8 +67,8 @@ func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
 	// Package httpproxy knows only the schemes of the web.
 	u = &url.URL{Scheme: cmp.Or(locator.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
 	used, err := judge.ProxyFunc()(u)
-	// Whoever names a proxy for everything means this machine too, which is never
-	// reached through one of the environment.
+	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment
+	// never does.
 	if err != nil || used == nil && (n.Proxy == "" || !isLocal(u.Hostname()) || excluded(n.NoProxy, u.Hostname())) {
 		return nil, nil
 	}
@@ -80,7 +80,7 @@ func isLocal(host string) bool {
 	return host == "localhost" || err == nil && a.Unmap().IsLoopback()
 }
 
-// excluded tells that a list names exactly this host, or all.
+// excluded reports whether noProxy names exactly this host, or all hosts.
 func excluded(noProxy, host string) bool {
 	return slices.ContainsFunc(strings.Split(noProxy, ","), func(s string) bool {
 		s = strings.TrimSpace(s)
@@ -88,8 +88,8 @@ func excluded(noProxy, host string) bool {
 	})
 }
 
-// parseProxy reads the URL of a proxy, nil for "". Like all tools it takes host:port
-// for an http proxy.
+// parseProxy parses the URL of a proxy, and returns nil for "". Like other tools, it treats
+// host:port as an HTTP proxy.
 func parseProxy(raw string) (*url.URL, *errcode.Error) {
 	if raw == "" {
 		return nil, nil

@@ -15,9 +15,9 @@ type dialed struct {
 	err  error
 }
 
-// race connects to the first address that answers. The next one is tried when
-// one fails, or beside it when it takes longer than fallbackDelay (RFC 8305,
-// section 5). Without any, it returns the first error.
+// race connects to the first address that responds. The next address is tried when an attempt
+// fails, or in parallel when an attempt takes longer than fallbackDelay (RFC 8305, section 5). If
+// all fail, race returns the first error.
 func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrPort) (net.Conn, error) {
 	if len(targets) == 1 {
 		return d.connect(ctx, network, targets[0])
@@ -51,8 +51,8 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 				return r.conn, nil
 			}
 			if firstErr == nil || isOffline(firstErr) {
-				// That one family of addresses has no route tells nothing while
-				// another one has.
+				// A missing route for one address family is uninformative if the other family has a
+				// route.
 				firstErr = r.err
 			}
 			delay.Reset(0)

@@ -21,7 +21,7 @@ type readAhead struct {
 	mu sync.Mutex // held during a read
 	// backlog reports that the last read from the connection filled its buffer.
 	backlog bool
-	// unread are the bytes of buffer that were not returned yet. Err follows them.
+	// unread holds the bytes of buffer that have not been returned yet. err is returned after them.
 	buffer *[readAheadSize]byte
 	unread []byte
 	err    error

@@ -17,10 +17,10 @@ import (
 // maxRoutes is how many routes keep their connections.
 const maxRoutes = 64
 
-// Routes reach servers, each as a request and the configuration say. They are safe for
-// concurrent use and keep connections.
+// Routes provides the route to each server, according to the request and the configuration. It is
+// safe for concurrent use and reuses connections.
 type Routes struct {
-	// Logins are those at HTTP servers.
+	// Logins tracks the logins at HTTP servers.
 	Logins Logins
 
 	config Config
@@ -29,7 +29,7 @@ type Routes struct {
 	turns  turns
 }
 
-// New makes Routes. It fails with an *errcode.Error for a proxy that is none.
+// New creates Routes. It fails with an *errcode.Error for an invalid proxy.
 func New(config Config) (*Routes, error) {
 	if e := Check(config.Network); e != nil {
 		return nil, e
@@ -37,7 +37,7 @@ func New(config Config) (*Routes, error) {
 	return &Routes{config: config.withDefaults(), routes: make(map[routeKey]*Route)}, nil
 }
 
-// Config is that of the Routes, with every field set.
+// Config returns the configuration, with every field set.
 func (c *Routes) Config() Config { return c.config }
 
 // Close drops the connections that are idle. Bodies that are open stay open.
@@ -47,8 +47,7 @@ func (c *Routes) Close() {
 	c.closeIdle()
 }
 
-// routeKey is what the connections of a request must have in common with those that
-// are kept.
+// routeKey holds the settings that requests must have in common to share connections.
 type routeKey struct {
 	// proxy is a URL, "" for none.
 	proxy                         string
@@ -56,21 +55,21 @@ type routeKey struct {
 	insecure, proxyInsecure       bool
 }
 
-// Route sends requests. Sources is for sources, the others
-// are for uploads: uploads keeps its connections, fresh makes one for each request.
+// Route sends requests. Sources is the transport for sources. Uploads and Fresh are for uploads;
+// Uploads reuses connections, and Fresh opens one for each request.
 type Route struct {
 	Sources, Uploads, Fresh *http.Transport
-	// Proxy is the host of the proxy, "" for none; forwards tells that it is sent
-	// requests for http URLs itself.
+	// Proxy is the host of the proxy, "" for none. forwards is set if requests for http URLs are
+	// sent to the proxy itself.
 	Proxy    string
 	forwards bool
 	proxy    *proxyDialer
 	nonces   digest.Cache
 }
 
-// Check refuses proxies and certificates that cannot be used. Its errors are
-// of code network.invalid and repeat nothing of them. The proxies for FTP and SFTP are
-// checked when they are used, so that an unusable ftp_proxy does not stop HTTP transfers.
+// Check rejects unusable proxies and certificates. Its errors have the code network.invalid and do
+// not quote the settings. The proxies for FTP and SFTP are checked when they are used, so that an
+// unusable ftp_proxy does not stop HTTP transfers.
 func Check(n remote.Network) *errcode.Error {
 	for _, proxy := range []string{n.Proxy, n.HTTPProxy, n.HTTPSProxy} {
 		if _, e := parseProxy(proxy); e != nil {
@@ -81,7 +80,7 @@ func Check(n remote.Network) *errcode.Error {
 	return e
 }
 
-// routeTo returns how a URL is reached.
+// routeTo returns the key of the route for a URL.
 func (c Config) routeTo(n remote.Network, u *url.URL) (routeKey, *errcode.Error) {
 	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS, proxyInsecure: n.ProxyInsecure}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
@@ -102,8 +101,8 @@ func badNetwork(message string) *errcode.Error {
 	return &errcode.Error{Code: errcode.Network, Op: "configure", Field: "network", Message: message}
 }
 
-// tlsConfig trusts the authorities of a route besides roots, nil for those of the
-// system.
+// tlsConfig returns a configuration that trusts the CAs of a route in addition to roots. A nil
+// roots means the system's CAs.
 func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 	config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, InsecureSkipVerify: r.insecure}
 	if r.authorities != "" {
@@ -129,7 +128,7 @@ func tlsConfig(roots *x509.CertPool, r routeKey) (*tls.Config, *errcode.Error) {
 	return config, nil
 }
 
-// Reach returns what sends requests for a URL, if the policy lets them go there.
+// Reach returns the route for a URL, if the policy allows the URL.
 func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
 	r, e := c.config.routeTo(n, u)
 	if e != nil {
@@ -145,8 +144,8 @@ func (c *Routes) Reach(n remote.Network, u *url.URL) (*Route, error) {
 	return t, nil
 }
 
-// SetHost has a request name the host that the user's headers do, if they do. To a
-// proxy it still names the one of its URL, too.
+// SetHost sets a request's Host to the value in the user's headers, if there is one. A proxy still
+// receives the host of the URL too.
 func (t *Route) SetHost(r *http.Request, headers []remote.Header) {
 	for _, h := range headers {
 		if h.Name != "Host" {
@@ -158,7 +157,7 @@ func (t *Route) SetHost(r *http.Request, headers []remote.Header) {
 	}
 }
 
-// through returns a route, which it keeps.
+// through returns the route for a key, and caches it.
 func (c *Routes) through(r routeKey) (*Route, *errcode.Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,7 +182,7 @@ func (c *Routes) closeIdle() {
 	}
 }
 
-// route makes one.
+// route creates a route.
 func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	d := httpDialer{dialer: &dialer{config: c}, turns: turns}
 	var e *errcode.Error
@@ -193,7 +192,7 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	if d.proxy, e = newProxyDialer(d.dialer, r); e != nil {
 		return nil, e
 	}
-	// HTTP/2 would hide from a connection that the server takes nothing.
+	// With HTTP/2, the connection could not detect that the server has stopped reading.
 	t := &Route{Sources: c.transport(d, c.HTTP2), Uploads: c.transport(d, false), Fresh: c.transport(d, false), proxy: d.proxy}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {
@@ -206,7 +205,7 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 // use up the descriptors of the process.
 const maxIdle = 256
 
-// transport makes one without a time for answers: each request has its own.
+// transport creates a transport without a response timeout, because each request has its own.
 func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 	if http2 {
 		d.tls = d.tls.Clone()
@@ -240,9 +239,9 @@ func (c Config) transport(d httpDialer, http2 bool) *http.Transport {
 	return t
 }
 
-// SetUserHeaders sets the user's headers, which take the place of ours. What may
-// prove who the user is stays with the origin that it was given for. One without a
-// value takes ours away.
+// SetUserHeaders sets the user's headers, which replace the default headers. Headers that may
+// contain credentials are sent only to the origin that they were given for. A header without a
+// value removes the default header.
 func SetUserHeaders(h http.Header, headers []remote.Header, trusted bool) {
 	for _, u := range headers {
 		h[u.Name] = nil // net/http would add a User-Agent of its own

@@ -13,8 +13,8 @@ import (
 // repetitions. The zero value is ready.
 type Auth struct {
 	server, proxy digest.Login
-	// Repeat reports that the last response is a challenge that the same request, sent again with this
-	// Auth, will answer.
+	// Repeat reports whether the last response is a challenge that resending the request with this
+	// Auth will satisfy.
 	Repeat bool
 }
 

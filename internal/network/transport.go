@@ -19,24 +19,24 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Transport is what the clients of other protocols than HTTP share with [Client]:
-// policy, proxies, logins and time-outs.
+// Transport gives clients of protocols other than HTTP the policy, proxies, logins and timeouts of
+// [Routes].
 type Transport struct {
-	// Logins are those at the servers of the transport.
+	// Logins tracks the logins at the transport's servers.
 	Logins Logins
 
 	scheme string
 	config Config
 }
 
-// NewTransport makes the one for URLs of a scheme, whose own port the policy allows.
+// NewTransport creates the Transport for URLs of a scheme. Its policy allows the scheme's own port.
 func NewTransport(config Config, scheme string) *Transport {
 	config = config.withDefaults()
 	config.Policy = config.Policy.For(scheme)
 	return &Transport{scheme: scheme, config: config}
 }
 
-// Config is that of the Transport, with every field set.
+// Config returns the configuration, with every field set.
 func (t *Transport) Config() Config { return t.config }
 
 // Dial connects to host:port, through the proxy of the request or of the configuration.
@@ -65,8 +65,8 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(t.scheme).Port))), err
 }
 
-// DialBeside connects to another port of the server at host:port that control leads to,
-// at the very same address and through the same proxy.
+// DialBeside connects to a different port of the server at host:port, using the same IP address and
+// proxy as the connection control.
 func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control net.Conn, address, port string) (net.Conn, error) {
 	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
@@ -102,7 +102,7 @@ func (t *Transport) dialRoute(ctx context.Context, r routeKey, address string, p
 	return conn, err
 }
 
-// TLS is how connections to a host are secured.
+// TLS returns the TLS configuration for connections to a host.
 func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
 	config, e := tlsConfig(t.config.RootCAs, routeKey{
 		authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS,
@@ -114,8 +114,8 @@ func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
 	return config, nil
 }
 
-// Login is who logs in at u: the login in the user's headers goes to the origin of home,
-// for which it was given, others get what the node knows of them.
+// Login returns the credentials for u. The login in the user's headers applies only to the origin
+// of home, for which it was given. Other origins get the login that the node has for them.
 func (t *Transport) Login(home string, headers []remote.Header, u *url.URL) (name, password string, ok bool) {
 	own, e := url.Parse(home)
 	if e == nil && location.SameOrigin(own, u) {
@@ -136,8 +136,8 @@ type Stream interface {
 	Abort()
 }
 
-// Watch returns the body of an answer, which has length bytes and ends with ctx. It is
-// watched as those of HTTP are.
+// Watch returns a response body that has length bytes and ends with ctx. The body is monitored like
+// an HTTP body.
 func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stream) io.ReadCloser {
 	x := NewExchange(ctx, host, "")
 	x.Response = &http.Response{Body: s}
@@ -145,7 +145,7 @@ func (t *Transport) Watch(ctx context.Context, host string, length int64, s Stre
 	return x.Body(length, t.config)
 }
 
-// Describe makes an *errcode.Error of a failure to open something at a host.
+// Describe converts a failure to open a resource at a host to an *errcode.Error.
 func Describe(ctx context.Context, err error, host string) *errcode.Error {
 	var e *errcode.Error
 	if !errors.As(err, &e) {

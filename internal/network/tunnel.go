@@ -47,7 +47,7 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 	return p, nil
 }
 
-// forwards reports whether the proxy speaks HTTP, and so takes requests for http:// URLs itself.
+// forwards reports whether the proxy speaks HTTP, and so accepts requests for http:// URLs itself.
 func (p *proxyDialer) forwards() bool { return p.url.Scheme != "socks5" }
 
 // authorize adds the login for the proxy, if there is one, to a request.
@@ -91,7 +91,7 @@ func noTunnel(e *errcode.Error) error {
 	return e
 }
 
-// errChallenged says that CONNECT has to be repeated with the answer to a challenge.
+// errChallenged means that CONNECT must be repeated with the response to a challenge.
 var errChallenged = errors.New("the proxy has sent a challenge")
 
 // tunnel connects to host:port through the proxy.
@@ -168,7 +168,7 @@ func (p *proxyDialer) requestTunnel(ctx context.Context, conn net.Conn, address 
 }
 
 // readTunnelResponse reads the header of the response to CONNECT. It reads byte by byte and nothing
-// beyond the header, because SSH and FTP servers send their greeting at once.
+// beyond the header, because SSH and FTP servers send their greeting immediately.
 func readTunnelResponse(conn io.Reader) (status int, header http.Header, err error) {
 	responses := framing.NewReader(bytewise{conn}, 0, maxTunnelHeader)
 	responses.Expect(true) // as after HEAD, no body is read

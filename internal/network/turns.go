@@ -38,12 +38,12 @@ type queue struct {
 type place struct {
 	turns *turns
 	queue *queue
-	// ctx is that of the dial. It only names who is told of a panic.
+	// ctx is the context of the dial. It is used only to report panics.
 	ctx  context.Context
 	conn io.Closer
 	// served: the server has sent something.
 	served atomic.Bool
-	// idle: the connection is open and has no request. Since is when that last changed.
+	// idle is set if the connection is open and has no request. since is when idle last changed.
 	idle  bool
 	since time.Time
 }
@@ -112,7 +112,7 @@ func (p *place) requested() {
 	}
 }
 
-// received notes bytes of a response, which may be complete with them.
+// received records that bytes of a response have arrived. complete is set if they end the response.
 func (p *place) received(complete bool) {
 	p.served.Store(true)
 	if complete {

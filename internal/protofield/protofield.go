@@ -1,5 +1,5 @@
-// Package protofield copies tagged fields between a struct and protobuf messages, so that a field
-// that needs no conversion is declared once in each and mapped nowhere.
+// Package protofield copies tagged fields between a struct and protobuf messages. A field that
+// needs no conversion is declared once on each side and needs no mapping code.
 package protofield
 
 import (

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// Decode returns the content of a text file in UTF-8, without a byte order mark
-// and with "\n" at the end of lines. It reads UTF-8 and UTF-16; of any other
-// encoding it names the first line that it cannot read.
+// Decode returns the content of a text file in UTF-8, without a byte order mark and with LF line
+// endings. It reads UTF-8 and UTF-16; for any other encoding, the error names the first unreadable
+// line.
 func Decode(content []byte) ([]byte, error) {
 	if order, wide := utf16(content); wide {
 		text, err := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content)
@@ -38,8 +38,8 @@ func Decode(content []byte) ([]byte, error) {
 	return content, nil
 }
 
-// Lines returns the lines of a text file that say something, without white space
-// around them: empty ones and comments, which begin with #, are left out.
+// Lines returns the lines of a text file, with surrounding white space trimmed. Empty lines and
+// comments, which begin with #, are omitted.
 func Lines(content []byte) ([]string, error) {
 	text, err := Decode(content)
 	if err != nil {
@@ -55,14 +55,13 @@ func Lines(content []byte) ([]string, error) {
 	return lines, nil
 }
 
-// plainSpaces takes back the no-break spaces that web pages and word processors put
-// between words.
+// plainSpaces replaces the no-break spaces that web pages and word processors put between words.
 func plainSpaces(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\u00a0"), []byte(" "))
 }
 
-// utf16 tells whether text is in UTF-16, and the order of its bytes where there is
-// no mark: text begins with an ASCII character, of which one byte is zero.
+// utf16 reports whether text is in UTF-16, and the byte order to use without a byte order mark. It
+// assumes that the text begins with an ASCII character, which has one zero byte.
 func utf16(content []byte) (unicode.Endianness, bool) {
 	if len(content) < 2 {
 		return unicode.LittleEndian, false

@@ -11,11 +11,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// parserComplaint is what the parser says of a line, up to what it quotes of it.
+// parserComplaint matches the parser's message about a line, up to the quoted part of the line.
 var parserComplaint = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`line \d+: (?:[^"']|'.')+`) })
 
-// YAML reads the only document of a file in YAML, of which JSON is a part. It is nil
-// for a file that says nothing. Errors name the line and repeat nothing of it.
+// YAML parses the only document of a YAML or JSON file. It returns nil for a file without content.
+// Errors give the line number but do not quote the line.
 func YAML(content []byte) (*yaml.Node, error) {
 	text, err := Decode(content)
 	if err != nil {

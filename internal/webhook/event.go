@@ -34,9 +34,9 @@ const (
 // Event is a CloudEvent (version 1.0 of the specification).
 type Event struct {
 	Type EventType
-	// ID is that of the task. Cluster is the id of the cluster it runs in, "" for
-	// a single node. The receiver sees ID and Subject as plain ids, and their namespace
-	// in the source and, unless it is the default, in the attribute "namespace".
+	// ID is the id of the task. Cluster is the id of the task's cluster, "" for a single node. The
+	// receiver sees ID and Subject as plain ids. Their namespace appears in the source and, unless
+	// it is the default namespace, in the attribute "namespace".
 	ID, Cluster string
 	// Subject is the id of the completion group or transfer.
 	Subject string
@@ -64,8 +64,8 @@ func (e Event) shownNamespace() string {
 	return ""
 }
 
-// Headers is all of an event but its data, for a request whose body that is (binary
-// content mode).
+// Headers returns the event's attributes as headers, for a request whose body is the event's data
+// (binary content mode).
 func (e Event) Headers() []remote.Header {
 	out := []remote.Header{
 		{Name: "ce-specversion", Value: "1.0"},
@@ -83,8 +83,8 @@ func (e Event) Headers() []remote.Header {
 	return out
 }
 
-// Marshal returns the event in the JSON event format. It fails with
-// internal.error for data that is no JSON.
+// Marshal returns the event in the JSON event format. It fails with internal.error if the data is
+// not JSON.
 func (e Event) Marshal() ([]byte, error) {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)

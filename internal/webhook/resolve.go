@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Resolution is what a resolver gives a transfer that cannot go on.
+// Resolution is a resolver's response for a transfer that cannot proceed.
 type Resolution struct {
 	// URL and Headers replace those of the transfer; nil keeps them.
 	URL     *string
@@ -24,13 +24,13 @@ type Resolution struct {
 	Found bool
 }
 
-// Resolve asks a resolver for another URL or other headers, with a request that
-// is signed as deliveries are. It has found something if it answers
+// Resolve requests a new URL or new headers from a resolver. The request is signed like a delivery.
+// A resolver that has a result responds with
 //
 //	{"url": "https://…", "headers": [{"name": "…", "value": "…"}]}
 //
-// with either or both, and nothing if it answers 204 or 404. All else is an
-// error, as those of Deliver. No error holds anything of the answer's body.
+// with either or both fields. Status 204 or 404 means that it has no result. Any other response is
+// an error, as in Deliver. Errors contain nothing from the response body.
 func (w *Client) Resolve(ctx context.Context, question Delivery) (Resolution, error) {
 	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
@@ -67,8 +67,8 @@ func badResolution(u *url.URL, status int, why string) *errcode.Error {
 	}
 }
 
-// parseResolution reads a resolver's answer. Unknown fields are refused: a
-// resolver that says more than is understood would not be obeyed.
+// parseResolution parses a resolver's response. Unknown fields are rejected, because ignoring them
+// would drop the resolver's instructions.
 func parseResolution(body []byte) (Resolution, *errcode.Error) {
 	var in struct {
 		URL     *string `json:"url"`

@@ -21,10 +21,9 @@ const Tolerance = 5 * time.Minute
 
 // The errors of Verify.
 var (
-	// ErrSignature says that headers and body were not signed with this secret.
+	// ErrSignature means that the headers and the body were not signed with this secret.
 	ErrSignature = errors.New("the signature is missing or wrong")
-	// ErrTimestamp says that the signature is too old or from the future: it may
-	// be one that somebody has recorded.
+	// ErrTimestamp means that the signature is too old or from the future, and may be a replay.
 	ErrTimestamp = errors.New("the time of the signature is out of tolerance")
 )
 
@@ -57,8 +56,8 @@ func signer(secret string) (*webhooks.Webhook, error) {
 	return webhooks.NewWebhookRaw(key)
 }
 
-// messageID is an id for a header. What is signed joins id, time and body with
-// dots, so that an id with one could be taken for another message.
+// messageID returns an id for a header. The signed text joins id, time and body with dots, so a dot
+// in the id could make two messages indistinguishable.
 func messageID(id string) string {
 	if !strings.Contains(id, ".") {
 		return id
@@ -67,10 +66,9 @@ func messageID(id string) string {
 	return "m" + hex.EncodeToString(sum[:16])
 }
 
-// Verify tells a receiver whether a request came from who has the secret, whole
-// and lately. It compares in constant time and fails with ErrTimestamp,
-// ErrSignature or, for a secret that is none, an *errcode.Error. That a message
-// is delivered twice is for the receiver to notice, by its webhook-id.
+// Verify checks that a request was signed with the secret, is unmodified and is recent. It compares
+// in constant time and fails with ErrTimestamp, ErrSignature or, for an invalid secret, an
+// *errcode.Error. The receiver must detect duplicate deliveries itself, by their webhook-id.
 func Verify(secret string, h http.Header, body []byte, now time.Time) error {
 	w, err := signer(secret)
 	if err != nil {
@@ -88,7 +86,7 @@ func Verify(secret string, h http.Header, body []byte, now time.Time) error {
 	if age := now.Sub(time.Unix(seconds, 0)); age > Tolerance || age < -Tolerance {
 		return ErrTimestamp
 	}
-	// The library's own check of the time reads a clock that is not ours.
+	// The library's timestamp check uses its own clock instead of now.
 	if w.VerifyIgnoringTimestamp(body, h) != nil {
 		return ErrSignature
 	}

@@ -21,23 +21,22 @@ import (
 )
 
 const (
-	// maxAnswer is how much of a receiver's answer is read, in bytes, and
-	// deliveryTimeout for how long a delivery may take in all. A receiver that is
-	// down may ask for maxWait.
+	// maxAnswer is how many bytes of a receiver's response are read. deliveryTimeout limits the
+	// total time of a delivery. maxWait is the longest delay that an unavailable receiver may
+	// request.
 	maxAnswer       = 64 << 10
 	deliveryTimeout = 30 * time.Second
 	maxMoves        = 5
 	maxWait         = 24 * time.Hour
 )
 
-// Client sends signed requests to receivers that others name, as Standard
-// Webhooks describes. It is safe for concurrent use and keeps no connections.
+// Client sends signed requests to receivers that users specify, as Standard Webhooks describes. It
+// is safe for concurrent use and keeps no connections.
 //
-// It goes by the same policy, roots and proxy as other requests. Receivers are reached
-// over https; plain http only at addresses that the policy's allow contains,
-// which is checked where it is connected: a delivery says who transfers what.
-// Redirects lead to no other host: whoever answers with one could have our data
-// sent anywhere, with a signature that says it is for them.
+// It uses the same policy, roots and proxy as other requests. A delivery reveals who transfers
+// what, so receivers are reached over https. Plain http is permitted only for addresses that the
+// policy allows explicitly, which is checked when dialing. Redirects to a different host are not
+// followed, because a receiver could otherwise have the data sent anywhere with a valid signature.
 type Client struct {
 	secure, plain *network.Routes
 }
@@ -51,19 +50,20 @@ type Delivery struct {
 	ID          string
 	ContentType string
 	Body        []byte
-	// Headers are sent besides ours.
+	// Headers are sent in addition to the client's own headers.
 	Headers []remote.Header
-	// Timeout is how long all may take, 0 for 30 seconds.
+	// Timeout limits the whole delivery; 0 means 30 seconds.
 	Timeout time.Duration
 }
 
-// Answer is what a receiver said.
+// Answer is a receiver's response.
 type Answer struct {
-	// Status is 0 when there was no answer.
+	// Status is 0 if there was no response.
 	Status int
-	// Body is its beginning, at most 64 KiB, with the secrets of the delivery masked.
+	// Body is the start of the response body, at most 64 KiB, with the secrets of the delivery
+	// masked.
 	Body []byte
-	// RetryAfter is how long it asks to wait, at most 24 hours.
+	// RetryAfter is the delay that the receiver requests, at most 24 hours.
 	RetryAfter time.Duration
 }
 
@@ -82,12 +82,11 @@ func New(config network.Config) (*Client, error) {
 	return &Client{secure: secure, plain: plain}, nil
 }
 
-// Deliver makes one POST request and reports the answer. It is made again where the
-// receiver says that it has moved within its host. Only 2xx is success: other
-// statuses are errors of code webhook.gone (410), webhook.redirect (3xx) and
-// webhook.status, which come with the answer. Once there is a status it counts,
-// whatever becomes of the answer's body. Errors are *errcode.Error; when ctx ended,
-// they wrap its error.
+// Deliver sends one POST request and returns the response. The request is repeated if the receiver
+// redirects within its host. Only 2xx is success. Other statuses are returned together with an
+// error of code webhook.gone (410), webhook.redirect (3xx) or webhook.status. A received status
+// determines the result even if reading the body fails. Errors are *errcode.Error; if ctx has
+// ended, they wrap its error.
 func (w *Client) Deliver(ctx context.Context, d Delivery) (Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(d.Timeout, deliveryTimeout))
 	defer cancel()
@@ -104,11 +103,11 @@ func (w *Client) Deliver(ctx context.Context, d Delivery) (Answer, error) {
 	}
 }
 
-// reply is an answer and why its body was not read to the end, or nil.
+// reply is a response with the error, if any, that kept its body from being read in full.
 type reply struct {
 	Answer
 	cut error
-	// moved is where the same request is to be made, "" for nowhere.
+	// moved is the URL at which to repeat the request, "" for none.
 	moved string
 }
 
@@ -122,7 +121,7 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	if err != nil {
 		return reply{}, undelivered(err, u)
 	}
-	// Closing would read on; canceling drops the connection.
+	// Close alone would keep reading the body; canceling drops the connection.
 	defer func() { x.Cancel(nil); _ = resp.Body.Close() }()
 	r := reply{Answer: Answer{Status: resp.StatusCode}}
 	r.Body, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
@@ -147,9 +146,9 @@ func (w *Client) post(ctx context.Context, d Delivery) (reply, *errcode.Error) {
 	return r, e
 }
 
-// sameReceiver tells that a redirect only says how the receiver's address is written:
-// with https, with a slash at the end, or, for good, with another path. Where else
-// people are sent for a while is often a page to log in, which takes any request.
+// sameReceiver reports whether a redirect only corrects the receiver's address: by switching to
+// https, by adding a trailing slash, or by permanently changing the path. Other temporary redirects
+// often lead to a login page, which accepts any request.
 func sameReceiver(status int, from, to *url.URL) bool {
 	sameHost := location.SameOrigin(from, to) || from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
 	switch status {
@@ -201,7 +200,7 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 	return resp, x, nil
 }
 
-// refused is the error of an answer that is not 2xx.
+// refused returns the error for a response that is not 2xx.
 func refused(a Answer, u *url.URL) *errcode.Error {
 	e := &errcode.Error{
 		Code: errcode.WebhookStatus, Op: "deliver", Subject: u.Host, Status: a.Status, RetryAfter: a.RetryAfter,

@@ -9,7 +9,8 @@ import (
 )
 
 // Hidden returns a function that reports whether a path in the listing of a folder belongs to the
-// node itself or to another namespace, so that [Rules.CheckURL] would refuse it. It returns nil if no path can.
+// node itself or to another namespace, so that [Rules.CheckURL] would refuse it. Hidden returns nil
+// if the folder can have no such path.
 func (r Rules) Hidden(folderURL string) func(path string) bool {
 	folder, e := locator.ParseFolder(folderURL, "url")
 	switch {

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Restrict returns the rules for a namespace other than the default one, from the rules of the node.
-// Roots outside those of this node are left out.
+// Restrict derives the rules for a namespace other than the default from the rules of the node.
+// Roots outside the node's roots are omitted.
 func (r Rules) Restrict(s namespace.Settings) Rules {
 	r.Roots = slices.DeleteFunc(slices.Clone(s.Roots), func(root string) bool { return !isBelow(r.Roots, root+"/") })
 	r.Policy, r.restricted, r.commands = r.Policy.Allowing(s.EgressAllow), s.Name, s.Commands
@@ -43,7 +43,7 @@ func (r Rules) CheckCommand(name string) *errcode.Error {
 	}
 }
 
-// isForeign reports whether a path is a root of another namespace, or lies below one.
+// isForeign reports whether a path is a root of another namespace or is below such a root.
 func (r Rules) isForeign(path string) bool {
 	return slices.ContainsFunc(r.Foreign, func(root string) bool {
 		rest, found := strings.CutPrefix(path, root)

@@ -1,5 +1,5 @@
-// Package access refuses requests for what a node would never do: connect to addresses or use files
-// that its configuration does not allow.
+// Package access refuses requests that would make a node connect to addresses or use files that its
+// configuration does not allow.
 package access
 
 import (
@@ -20,17 +20,17 @@ import (
 	"godwit/transfer/task"
 )
 
-// Rules refuse servers at literal addresses that may not be connected to, files outside the roots,
-// and the node's own state. Host names are checked when they are dialed, and symbolic links that
-// leave a root when files are opened. The engine applies the rules: see actors.Access.
+// Rules refuse servers at forbidden literal addresses, files outside the roots, and the node's own
+// state. Host names are checked when they are dialed. Symbolic links that leave a root are checked
+// when files are opened. The engine applies the rules; see actors.Access.
 type Rules struct {
 	Policy egress.Policy
-	// Personal means that the node works for the user who runs it: files may lie anywhere, not only
+	// Personal means that the node works for the user who runs it. Files may be anywhere, not only
 	// below the roots, and the AWS profiles may be used.
 	Personal bool
 	Roots    []string
-	// Spool is where the node writes sources itself: a URL that ends in a slash, ""
-	// for nowhere.
+	// Spool is the URL, ending in a slash, where the node stores spooled sources, or "" if there is
+	// no spool.
 	Spool string
 	// HoldsRecords reports whether the object "bucket/key" belongs to the state store; nil if no
 	// object does.
@@ -38,17 +38,18 @@ type Rules struct {
 	// Private are the node's own folders and files, such as its state and its keys. They are refused
 	// even below a root. Paths that do not exist are ignored.
 	Private []string
-	// Foreign are the roots of other namespaces, which are refused below a root too.
+	// Foreign are the roots of other namespaces. They are refused even below a root.
 	Foreign []string
 
-	// restricted is the namespace of rules from [Rules.Restrict], and commands are those that it may run.
+	// restricted is the namespace if the rules come from [Rules.Restrict]. commands are the
+	// commands that the namespace may run.
 	restricted string
 	commands   []string
-	// namesOnly means that paths are judged without looking at the file system.
+	// namesOnly means that paths are checked without accessing the file system.
 	namesOnly bool
 }
 
-// Check judges a normalized specification.
+// Check checks a normalized specification.
 func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	if e := r.checkAccounts(spec); e != nil {
 		return e
@@ -79,7 +80,7 @@ func (r Rules) Check(spec *request.Spec) *errcode.Error {
 	return r.checkNear(spec.Destination, "destination.url")
 }
 
-// checkUpload judges all that an upload connects to and reads.
+// checkUpload checks everything that an upload connects to or reads.
 func (r Rules) checkUpload(spec *request.Spec) *errcode.Error {
 	if e := r.checkFar("destination.url", spec.Destination); e != nil {
 		return e
@@ -123,13 +124,13 @@ func (r Rules) CheckURL(url string) *errcode.Error {
 	return e
 }
 
-// checkRead judges a source that this node reads itself.
+// checkRead checks a source that this node reads itself.
 func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	switch {
 	case !spec.Outgoing.Spooled:
 		return r.checkNear(spec.Source, "source.url")
 	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
-		// It will be deleted with the transfer.
+		// A spooled source is deleted with its transfer.
 		return &errcode.Error{
 			Code: errcode.PathDenied, Op: "create transfer", Field: "source.url",
 			Message: "only what was spooled here is a spooled source",
@@ -138,7 +139,7 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// spooled tells that a place is where the node writes sources itself.
+// spooled reports whether a place is in the node's spool.
 func (r Rules) spooled(place string) bool {
 	return r.Spool != "" && config.InSpool(place, r.Spool)
 }
@@ -149,7 +150,7 @@ func (r Rules) isRecord(place string) bool {
 	return isObject && r.HoldsRecords != nil && r.HoldsRecords(name)
 }
 
-// checkFar judges URLs by those of their hosts that are addresses.
+// checkFar checks the URLs whose hosts are IP addresses.
 func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	for _, url := range urls {
 		if e := r.checkSource(url); e != nil {
@@ -160,8 +161,8 @@ func (r Rules) checkFar(field string, urls ...string) *errcode.Error {
 	return nil
 }
 
-// checkNear checks a file or object that a user names: it must not be part of the node's state or
-// spool, and a file must lie below a root.
+// checkNear checks a file or object that a user names. It must not be part of the node's state or
+// spool, and a file must be below a root.
 func (r Rules) checkNear(place, field string) *errcode.Error {
 	denied := &errcode.Error{Code: errcode.PathDenied, Op: "create transfer", Field: field}
 	path, isFile := locator.FilePath(place)
@@ -201,8 +202,8 @@ func (r Rules) outside(path string) string {
 	return path + " is not allowed: the node has no --file-root"
 }
 
-// isPrivate reports whether a path without links names something private or lies below it. A root inside a private
-// folder is an exception that the operator has made.
+// isPrivate reports whether a path without links is a private path or is below one. A root inside a
+// private folder is an exception that the operator has made.
 func (r Rules) isPrivate(path string) bool {
 	private, root := isOneOf(r.Private), isOneOf(r.Roots)
 	for at := path; ; at = filepath.Dir(at) {
@@ -240,7 +241,7 @@ func existingPart(path string) string {
 	return path
 }
 
-// checkWebhook refuses a receiver that is never delivered to.
+// checkWebhook refuses a receiver to which the node would never deliver.
 func (r Rules) checkWebhook(url string) *errcode.Error {
 	err := r.Policy.CheckWebhook(url)
 	if err == nil {
@@ -255,8 +256,8 @@ func (r Rules) checkWebhook(url string) *errcode.Error {
 	return &named
 }
 
-// isBelow reports whether a path lies in a root. The path of a folder, which ends in a slash, may be the
-// root itself.
+// isBelow reports whether a path is inside a root. The path of a folder, which ends in a slash, may
+// be the root itself.
 func isBelow(roots []string, path string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool {
 		rel, err := filepath.Rel(root, path)
@@ -264,11 +265,11 @@ func isBelow(roots []string, path string) bool {
 	})
 }
 
-// checkSource judges a URL whose host is an address.
+// checkSource checks a URL whose host is an IP address.
 func (r Rules) checkSource(source string) *errcode.Error {
 	u, err := url.Parse(source)
 	if err != nil {
-		// Normalize has accepted it; the request will tell.
+		// Normalize has accepted the URL, so the request will report any error.
 		return nil
 	}
 	addr, err := netip.ParseAddr(u.Hostname())
@@ -283,7 +284,7 @@ func (r Rules) checkSource(source string) *errcode.Error {
 	return denied
 }
 
-// CheckTask refuses what a task would be refused for certainly.
+// CheckTask refuses a task that would certainly be refused when it runs.
 func (r Rules) CheckTask(spec *task.Spec) *errcode.Error {
 	switch {
 	case spec == nil:

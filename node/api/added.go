@@ -4,11 +4,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// changes finds out what is new of each transfer of one watch.
+// changes tracks the progress of each transfer of one watch, to find the new ranges.
 type changes map[string]*pb.Progress
 
-// since says what was stored since a transfer was last seen, and whether it has begun
-// again meanwhile. What has ended is forgotten.
+// since returns the ranges stored since a transfer was last seen, and whether the transfer has
+// restarted in the meantime. Ended transfers are forgotten.
 func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 	before, now := c[t.GetId()], t.GetProgress()
 	switch t.GetStatus() {
@@ -26,7 +26,7 @@ func (c changes) since(t *pb.Transfer) (added []*pb.Range, restarted bool) {
 	return without(now.GetRanges(), before.GetRanges()), false
 }
 
-// without returns what of the ranges is not covered by others. Both are in order.
+// without returns the parts of ranges that others does not cover. Both slices are sorted.
 func without(ranges, others []*pb.Range) []*pb.Range {
 	var out []*pb.Range
 	for _, r := range ranges {

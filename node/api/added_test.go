@@ -9,7 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// bytesOf are ranges as a set of bytes.
+// bytesOf converts ranges to a set of bytes.
 func bytesOf(ranges []*pb.Range) (set [64]bool) {
 	for _, r := range ranges {
 		for i := range r.GetLength() {
@@ -19,7 +19,7 @@ func bytesOf(ranges []*pb.Range) (set [64]bool) {
 	return set
 }
 
-// rangesOf is the opposite.
+// rangesOf is the inverse of bytesOf.
 func rangesOf(set []bool) (out []*pb.Range) {
 	for i, in := range set {
 		switch {

@@ -60,8 +60,8 @@ func (a *testAPI) connect(opts ...connect.ClientOption) godwitv1connect.Transfer
 	return godwitv1connect.NewTransferServiceClient(a.Client(), a.URL, opts...)
 }
 
-// post calls a method as curl would and returns status and body. The service is
-// TransferService unless the method has it before a slash.
+// post calls a method as curl would and returns the status and the body. The service is
+// TransferService unless method has the form SERVICE/METHOD.
 func (a *testAPI) post(t *testing.T, method, body string, header ...string) (int, string) {
 	t.Helper()
 	if !strings.Contains(method, "/") {
@@ -101,7 +101,7 @@ type failed struct {
 	}
 }
 
-// wantFailure checks status, stable code and field of an answer.
+// wantFailure checks the status, stable code and field of a response.
 func wantFailure(t *testing.T, status int, body string, wantStatus int, code errcode.Code, field string) {
 	t.Helper()
 	var f failed
@@ -208,8 +208,8 @@ func TestAcknowledgeAndDelete(t *testing.T) {
 	wantFailure(t, status, body, http.StatusNotFound, errcode.NotFound, "")
 }
 
-// TestResolverSecretIsMade: the same call has the same answer, and nobody else is
-// shown the secret.
+// TestResolverSecretIsMade checks that a repeated call gets the same response, and that no other
+// call returns the secret.
 func TestResolverSecretIsMade(t *testing.T) {
 	a := startAPI(t, nil)
 	create := strings.Replace(goodTransfer, `"id":"t1"`, `"id":"t1","attentionTtl":"90s","resolver":{"url":"https://r.example/?CANARY"}`, 1)
@@ -296,7 +296,8 @@ func TestListPages(t *testing.T) {
 	}
 }
 
-// TestSummary shows every status and adds up what needs attention.
+// TestSummary checks that the summary has every status and counts the transfers that need
+// attention.
 func TestSummary(t *testing.T) {
 	a := startAPI(t, nil)
 	want := `{"transfers":{"CANCELED":0,"COMPLETED":0,"FAILED":3,"IDLE":0,"PAUSED":0,"QUEUED":0,"RUNNING":2},` +
@@ -481,8 +482,8 @@ func TestEveryCodeHasItsConnectCode(t *testing.T) {
 	}
 }
 
-// TestNothingSecretIsShown is the canary: what a client gave in confidence must
-// not come back from any method, nor reach the log.
+// TestNothingSecretIsShown checks that a client's secrets appear neither in the response of any
+// method nor in the log.
 func TestNothingSecretIsShown(t *testing.T) {
 	a := startAPI(t, nil)
 	create := `{"transfer":{"id":"t1","source":{"url":"https://example.com/f?token=CANARY"},"method":"POST",` +
@@ -520,7 +521,7 @@ func TestMessagesTooLargeInEveryProtocol(t *testing.T) {
 			m := newMessage()
 			m.Body = make([]byte, 5<<20)
 			_, err := a.connect(opts...).CreateTransfer(t.Context(), connect.NewRequest(&pb.CreateTransferRequest{Transfer: m}))
-			// The server may close before the client has sent all of it.
+			// The server may close the connection before the client has sent the whole request.
 			if code := connect.CodeOf(err); code != connect.CodeResourceExhausted && code != connect.CodeUnavailable && code != connect.CodeUnknown {
 				t.Fatalf("%v", err)
 			}

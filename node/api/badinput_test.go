@@ -16,7 +16,7 @@ func with(fields string) string {
 	return `{"transfer":{"source":{"url":"https://example.com/CANARY"},"destination":{"url":"file:///srv/f"},` + fields + `}}`
 }
 
-// sending returns a create request of an upload with fields that say how.
+// sending returns a create request for an upload with the given upload fields.
 func sending(fields string) string {
 	return `{"transfer":{"direction":"UPLOAD","source":{"url":"file:///srv/f"},"destination":{"url":"https://example.com/CANARY"},"upload":{` + fields + `}}}`
 }
@@ -25,9 +25,8 @@ func header(name, value string) string {
 	return with(fmt.Sprintf(`"headers":[{"name":%q,"value":%q}]`, name, value))
 }
 
-// TestBadInput sends what must be refused. Each row names the code, the field
-// and the status of the answer; nothing may reach the engine, and no answer may
-// repeat a value.
+// TestBadInput sends invalid requests. Each row names the code, the field and the status of the
+// response. No request may reach the engine, and no response may repeat a value.
 func TestBadInput(t *testing.T) {
 	long := strings.Repeat("a", 300)
 	many := strings.TrimSuffix(strings.Repeat(`{"name":"X-A","value":"CANARY"},`, 101), ",")
@@ -100,7 +99,7 @@ func TestBadInput(t *testing.T) {
 		{"id empty in command", "CancelTransfer", `{}`, errcode.ID, "id"},
 		{"id unknown", "CancelTransfer", `{"id":"T1"}`, errcode.NotFound, ""},
 
-		// Ends.
+		// Source and destination.
 		{"no transfer", "CreateTransfer", `{}`, errcode.JSON, "transfer"},
 		{"no source", "CreateTransfer", `{"transfer":{"destination":{"url":"file:///srv/f"}}}`, errcode.URLEmpty, "transfer.source.url"},
 		{"no destination", "CreateTransfer", `{"transfer":{"source":{"url":"http://h/"}}}`, errcode.DestInvalid, "transfer.destination.url"},
@@ -110,7 +109,7 @@ func TestBadInput(t *testing.T) {
 		{"update url", "UpdateTransfer", `{"id":"t1","url":"gopher://127.0.0.1:9/CANARY"}`, errcode.URLScheme, "url"},
 		{"escape", "CreateTransfer", strings.Replace(with(`"id":"x"`), "/srv/f", "/srv/../../CANARY", 1), errcode.PathEscape, "transfer.destination.url"},
 
-		// What this version does not do.
+		// Features that this version does not support.
 		{"group", "CreateTransfer", with(`"group":"../g"`), errcode.ID, "transfer.group"},
 		{"completion group", "CreateTransfer", with(`"completionGroup":"a.b"`), errcode.ID, "transfer.completionGroup"},
 		{"attention", "CreateTransfer", with(`"attentionTtl":"1s"`), errcode.Duration, "transfer.attentionTtl"},
@@ -286,7 +285,7 @@ func TestMethodsAndPaths(t *testing.T) {
 			t.Fatal(err)
 		}
 		req.Header.Set("Content-Type", "application/json")
-		// A method override must be without effect.
+		// A method override must have no effect.
 		req.Header.Set("X-HTTP-Method-Override", "POST")
 		resp, err := a.Client().Do(req)
 		if err != nil {

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestBadSets sends what must be refused about groups and tasks: nothing may
-// reach the sets, and no answer may repeat a value.
+// TestBadSets sends invalid requests about groups and tasks. No request may reach the sets, and no
+// response may repeat a value.
 func TestBadSets(t *testing.T) {
 	completion := func(fields string) string { return `{"completionGroup":{` + fields + `}}` }
 	submit := func(fields string) string {
@@ -148,7 +148,7 @@ func TestNodeWithoutCommandsAndChannels(t *testing.T) {
 	}
 }
 
-// What cannot be written in JSON comes in binary messages.
+// Binary messages can carry values that JSON cannot express.
 func TestBinarySetsOutOfRange(t *testing.T) {
 	n := translate.Names{}
 	for code, m := range map[errcode.Code]*pb.CompletionGroup{

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// bulkActions are the events of actions, with the statuses that they fit.
+// bulkActions maps each action to its event and the statuses to which the event applies.
 var bulkActions = map[pb.BulkTransfersRequest_Action]bulk.Job{
 	pb.BulkTransfersRequest_START:       {Event: transfer.Start{}, Statuses: []string{"IDLE"}},
 	pb.BulkTransfersRequest_PAUSE:       {Event: transfer.Pause{}, Statuses: []string{"QUEUED", "RUNNING"}},

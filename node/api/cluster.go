@@ -14,19 +14,19 @@ import (
 	"godwit/transfer/request"
 )
 
-// Cluster is what the API needs of the system that knows the nodes. Its errors
-// are those of an [Engine]; a name that no member has is node.not_found.
+// Cluster is the API's interface to the system that knows the nodes. Its errors are like those of
+// an [Engine]; an unknown node name gives node.not_found.
 type Cluster interface {
-	// Nodes are all members with what they run, ordered by name.
+	// Nodes returns all members with their work, ordered by name.
 	Nodes(ctx context.Context) ([]actors.NodeStatus, error)
-	// Drain makes a node give away all that it has and waits until that is done.
-	// When ctx ends first, only the wait does. It may be called again.
+	// Drain makes a node hand over all its work, and waits until that is done. If ctx ends first,
+	// the wait ends but the drain continues. Drain may be called again.
 	Drain(ctx context.Context, name string) (actors.NodeStatus, error)
-	// Cordon keeps new work from a node. With cordoned false it takes that back,
-	// and ends a drain.
+	// Cordon stops new work from being assigned to a node. If cordoned is false, it lifts the
+	// cordon and ends any drain.
 	Cordon(ctx context.Context, name string, cordoned bool) (actors.NodeStatus, error)
-	// Links are the network links of this node. OpenLink opens one for everybody, on behalf
-	// of somebody; link.not_found if this node does not have it.
+	// Links returns the network links of this node. OpenLink opens a link for all users on behalf
+	// of the user by, and fails with link.not_found if this node does not have the link.
 	Links() []actors.LinkStatus
 	OpenLink(ctx context.Context, name string, d time.Duration, by string) (actors.LinkStatus, error)
 }
@@ -51,8 +51,8 @@ func (s *service) GetNode(ctx context.Context, req *connect.Request[pb.GetNodeRe
 	return nodes.call(ctx, req.Msg.GetName(), s.member)
 }
 
-// DrainNode answers when a node has given away all that it had. A node that
-// stops meanwhile sends the caller to another one, which waits on.
+// DrainNode responds when a node has handed over all its work. If the serving node stops in the
+// meantime, it sends the caller to another node, which continues the wait.
 func (s *service) DrainNode(ctx context.Context, req *connect.Request[pb.DrainNodeRequest]) (*connect.Response[pb.Node], error) {
 	ctx, cancel := s.untilClosing(ctx)
 	defer cancel()
@@ -67,7 +67,8 @@ func (s *service) UncordonNode(ctx context.Context, req *connect.Request[pb.Unco
 	return nodes.call(ctx, req.Msg.GetName(), s.cordon(false))
 }
 
-// checkNodeName is request.CheckID, whose alphabet is the same, in other words.
+// checkNodeName is request.CheckID with a different message. Node names have the same alphabet as
+// ids.
 func checkNodeName(name string) *errcode.Error {
 	if request.CheckID(name) == nil {
 		return nil
@@ -78,7 +79,7 @@ func checkNodeName(name string) *errcode.Error {
 	}
 }
 
-// member finds one node among all.
+// member returns the node with the given name.
 func (s *service) member(ctx context.Context, name string) (actors.NodeStatus, error) {
 	members, err := s.cluster.Nodes(ctx)
 	if err != nil {

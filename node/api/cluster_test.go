@@ -21,12 +21,12 @@ import (
 type fakeCluster struct {
 	mu      sync.Mutex // guards members
 	members []actors.NodeStatus
-	// began gets the name of each drain, gaveUp the cause of each wait that its
-	// context ended.
+	// began receives the name of each drain. gaveUp receives the cause of each wait that was ended
+	// by its context.
 	began   chan string
 	gaveUp  chan error
 	drained chan struct{}
-	// err, when set, is what every call fails with.
+	// err, if set, is returned by every call.
 	err error
 }
 

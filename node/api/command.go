@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxReason bounds the reason of a cancel in bytes.
+// maxReason bounds the reason for a cancellation, in bytes.
 const maxReason = 1024
 
 func (s *service) StartTransfer(ctx context.Context, req *connect.Request[pb.StartTransferRequest]) (*connect.Response[pb.Transfer], error) {
@@ -54,7 +54,7 @@ func (s *service) CancelTransfer(ctx context.Context, req *connect.Request[pb.Ca
 	return s.command(ctx, req.Msg.GetId(), ev, "")
 }
 
-// cancelFor is a cancel by the caller, with its reason.
+// cancelFor returns the event for a cancellation by the caller, with its reason.
 func cancelFor(ctx context.Context, reason string) (transfer.Event, error) {
 	if len(reason) > maxReason || !utf8.ValidString(reason) {
 		e := errcode.Errorf(errcode.TooLarge, "a reason has at most %d bytes", maxReason)
@@ -79,8 +79,8 @@ func (s *service) UpdateTransfer(ctx context.Context, req *connect.Request[pb.Up
 	return s.join(ctx, req.Msg.GetId(), req.Msg.GetCompletionGroup())
 }
 
-// join makes a transfer a member of a completion group, after all else has been
-// changed: the group has a say in it.
+// join adds a transfer to a completion group. It runs after all other changes, because the group
+// may refuse.
 func (s *service) join(ctx context.Context, id, group string) (*connect.Response[pb.Transfer], error) {
 	if e := request.CheckCompletionID(group, "completionGroup"); e != nil {
 		return nil, e

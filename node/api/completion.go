@@ -46,8 +46,8 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 	return connect.NewResponse(out), nil
 }
 
-// createCompletion makes a group whose webhook was given the secret made, "" for none.
-// It is cleared where the group keeps another.
+// createCompletion creates a group. *made is the secret that was generated for its webhook, or "".
+// It is cleared if the group keeps a different secret.
 func (s *service) createCompletion(ctx context.Context, spec completion.Spec, made *string, again bool) (actors.Completion, bool, error) {
 	create, unsigned := s.sets.CreateCompletion, spec
 	if again {
@@ -60,7 +60,7 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	withoutSecret.Secret = ""
 	unsigned.Task = &withoutSecret
 	if again {
-		// A webhook of the same URL goes on with the secret that its receiver knows.
+		// A webhook with the same URL keeps the secret that its receiver knows.
 		found, isNew, err := create(ctx, unsigned)
 		if !errors.Is(err, &errcode.Error{Code: errcode.CompletionNotFound}) {
 			*made = ""
@@ -69,8 +69,7 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	}
 	found, isNew, err := create(ctx, spec)
 	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) {
-		// The group may have been made by the same request before, and then with
-		// another secret.
+		// The same request may have created the group before, with a different secret.
 		return create(ctx, unsigned)
 	}
 	return found, isNew, err
@@ -128,8 +127,8 @@ func (s *service) DeleteCompletionGroup(ctx context.Context, req *connect.Reques
 		completions.remove(ctx, req.Msg.GetId(), s.sets.DeleteCompletion)
 }
 
-// checkCompletionID applies the rules of new groups to an id: no group has
-// another one.
+// checkCompletionID checks an id against the rules for new groups, which every existing group
+// satisfies.
 func checkCompletionID(id string) *errcode.Error {
 	_, e := completion.Normalize(completion.Spec{ID: id}, time.Time{})
 	return e

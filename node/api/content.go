@@ -22,8 +22,8 @@ const ContentPath = "/v1/transfers/{id}/content"
 // maxTimeout bounds how long a request may wait for a transfer that is paused.
 const maxTimeout = 10 * time.Minute
 
-// serveContent answers GET and HEAD with the content of a download, ranges of it too,
-// while it is being fetched as well. Content that changes breaks the connection.
+// serveContent responds to GET and HEAD with the content of a download or ranges of it, even while
+// the download is running. If the content changes, the connection is aborted.
 func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := s.untilClosing(r.Context())
 	defer cancel()
@@ -43,7 +43,7 @@ func (s *service) serveContent(w http.ResponseWriter, r *http.Request) {
 	reader.Serve(w, r, content, open, func(err error) { s.refuseContent(ctx, w, r, id, err) })
 }
 
-// describe checks a request and finds out what the content is.
+// describe checks a request and returns a description of the content.
 func (s *service) describe(ctx context.Context, r *http.Request, id string) (c actors.Content, timeout time.Duration, err error) {
 	if wait := r.URL.Query().Get("wait"); wait != "" {
 		if timeout, err = time.ParseDuration(wait); err != nil || timeout < 0 || timeout > maxTimeout {
@@ -54,7 +54,7 @@ func (s *service) describe(ctx context.Context, r *http.Request, id string) (c a
 	return c, timeout, err
 }
 
-// refuseContent answers with an error in place of content.
+// refuseContent responds with an error instead of content.
 func (s *service) refuseContent(ctx context.Context, w http.ResponseWriter, r *http.Request, id string, err error) {
 	var known *errcode.Error
 	if !errors.As(stopped(ctx, err), &known) {

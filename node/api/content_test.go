@@ -26,7 +26,7 @@ func contentAPI(t *testing.T) *testAPI {
 	return a
 }
 
-// get asks for content; headers are names and values in turn.
+// get requests content; headers are alternating names and values.
 func (a *testAPI) get(t *testing.T, client *http.Client, method, path string, headers ...string) (*http.Response, []byte, error) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, a.URL+path, nil)
@@ -82,8 +82,8 @@ func TestContentRanges(t *testing.T) {
 	}
 }
 
-// TestContentIsNobodysPage serves hostile names and pages so that a browser runs
-// nothing of them.
+// TestContentIsNobodysPage checks that hostile names and pages are served so that a browser
+// executes nothing in them.
 func TestContentIsNobodysPage(t *testing.T) {
 	a := contentAPI(t)
 	resp, _, err := a.get(t, a.Client(), http.MethodGet, "/v1/transfers/t1/content")
@@ -113,7 +113,7 @@ func TestContentErrors(t *testing.T) {
 	resp, body, _ = a.get(t, a.Client(), http.MethodGet, "/v1/transfers/-/content")
 	wantFailure(t, resp.StatusCode, string(body), http.StatusBadRequest, errcode.ID, "id")
 
-	// What cannot be read from its first byte on is an error, not half an answer.
+	// Content whose first byte cannot be read gives an error, not a partial response.
 	a.engine.result, a.engine.breaks = nil, errcode.Errorf(errcode.Paused, "it is paused")
 	resp, body, _ = a.get(t, a.Client(), http.MethodGet, "/v1/transfers/t1/content")
 	wantFailure(t, resp.StatusCode, string(body), http.StatusConflict, errcode.Paused, "")
@@ -126,8 +126,8 @@ func TestContentErrors(t *testing.T) {
 	wantFailure(t, resp.StatusCode, string(body), http.StatusConflict, errcode.NoResult, "")
 }
 
-// TestContentBreaksOff ends the connection when content cannot go on, so that nobody
-// takes what came for the whole.
+// TestContentBreaksOff checks that the connection is aborted if the content fails midway, so that
+// no client mistakes a part for the whole.
 func TestContentBreaksOff(t *testing.T) {
 	old := &http.Client{Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, TLSNextProto: map[string]func(string, *tls.Conn) http.RoundTripper{},
@@ -150,7 +150,7 @@ func TestContentBreaksOff(t *testing.T) {
 	}
 }
 
-// TestLinks reads content without a token, by a link that was signed for it.
+// TestLinks reads content without a token, through a signed link.
 func TestLinks(t *testing.T) {
 	tokens, err := gate.NewTokens([]byte("a token of sixteen or more\n"))
 	if err != nil {
@@ -197,7 +197,7 @@ func TestLinks(t *testing.T) {
 	wantFailure(t, status, text, http.StatusBadRequest, errcode.Duration, "ttl")
 }
 
-// TestLinksExpire uses a link when its time is over.
+// TestLinksExpire uses a link after it has expired.
 func TestLinksExpire(t *testing.T) {
 	a := contentAPI(t)
 	a.post(t, "CreateTransfer", goodTransfer)

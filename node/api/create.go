@@ -44,11 +44,11 @@ func (s *service) CreateTransfer(ctx context.Context, req *connect.Request[pb.Cr
 // wanted is a transfer that is to be created.
 type wanted struct {
 	request.Spec
-	// secret was made for its resolver, "" if none was.
+	// secret is the secret generated for the transfer's resolver, or "".
 	secret string
 }
 
-// wanted checks what is asked for, and adds what it leaves open.
+// wanted validates a requested transfer and fills in its defaults.
 func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header) (*wanted, *errcode.Error) {
 	if e := s.resolveRemotes(ctx, t, "transfer."); e != nil {
 		return nil, e
@@ -78,8 +78,8 @@ func (s *service) wanted(ctx context.Context, t *pb.Transfer, header http.Header
 	return &wanted{spec.In(caller.Namespace(ctx)), made}, nil
 }
 
-// show is the transfer that was created. Whoever had a secret made is told it now, and
-// never again.
+// show returns the message for the created transfer. A generated secret is included in this
+// response only.
 func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 	t := translate.ToMessage(snap)
 	if w.secret != "" {
@@ -88,9 +88,9 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 	return t
 }
 
-// secretOf is the secret of a webhook whose owner has given none: the same
-// whenever the same is asked for, so that creating it is idempotent, and known to
-// nobody without the key of the cluster. An id in the name must be qualified.
+// secretOf derives the secret for a webhook that was given none. The same request yields the same
+// secret, so creation is idempotent, and the secret cannot be computed without the key of the
+// cluster. An id in the name must be qualified.
 func (s *service) secretOf(name string) string {
 	m := hmac.New(sha256.New, s.pages.key)
 	m.Write([]byte("secret of " + name))

@@ -23,7 +23,8 @@ import (
 const (
 	// maxCreated is how many transfers one call creates.
 	maxCreated = 1000
-	// parallelCreates is how many of them are recorded at a time: their writes share syncs.
+	// parallelCreates is how many transfers are recorded concurrently, so that their writes share
+	// disk syncs.
 	parallelCreates = 256
 )
 
@@ -59,7 +60,7 @@ func (s *service) CreateTransfers(ctx context.Context, req *connect.Request[pb.C
 	return connect.NewResponse(&pb.CreateTransfersResponse{Results: results}), nil
 }
 
-// createOne makes one transfer. It fails if another node is to take the whole call.
+// createOne creates one transfer. It returns an error if another node must handle the whole call.
 func (s *service) createOne(ctx context.Context, w *wanted, start bool) (*pb.CreateTransferResult, error) {
 	snap, _, err := s.engine.Create(ctx, w.Spec, start)
 	if err == nil {
@@ -76,7 +77,7 @@ func refused(ctx context.Context, e *errcode.Error) *pb.CreateTransferResult {
 	return &pb.CreateTransferResult{Error: translate.ErrorIn(caller.Namespace(ctx), e)}
 }
 
-// allWanted checks all transfers. Those that cannot be have a result.
+// allWanted validates all transfers. Each invalid transfer gets a result with its error.
 func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header http.Header) ([]*wanted, []*pb.CreateTransferResult) {
 	all, results := make([]*wanted, len(asked)), make([]*pb.CreateTransferResult, len(asked))
 	for i, t := range asked {
@@ -88,7 +89,8 @@ func (s *service) allWanted(ctx context.Context, asked []*pb.Transfer, header ht
 	return all, results
 }
 
-// refuseKnown refuses the downloads to places that other transfers have, or had.
+// refuseKnown refuses the downloads whose destination is or was the destination of another
+// transfer.
 func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.CreateTransferResult) error {
 	writers := map[string][]string{} // ids of transfers by destination
 	query := actors.Query{Namespace: caller.Namespace(ctx), Direction: request.Download, Limit: maxPage, Brief: true}
@@ -120,7 +122,7 @@ func (s *service) refuseKnown(ctx context.Context, all []*wanted, results []*pb.
 			continue
 		}
 		others := writers[w.DestinationAccount.S3.Qualify(w.Destination)]
-		// A call that is repeated finds what it has made before.
+		// A repeated call finds the transfers that it created before.
 		if other := slices.IndexFunc(others, func(id string) bool { return id != w.ID }); other >= 0 {
 			results[i] = refused(ctx, &errcode.Error{
 				Code: errcode.DestBusy, Field: "transfer.destination.url", Message: "transfer " + others[other] + " writes to this destination, or has done so",

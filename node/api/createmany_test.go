@@ -10,7 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// TestCreateTransfers makes those of many that can be, and says of each what became of it.
+// TestCreateTransfers checks that the valid transfers of a call are created, and that each transfer
+// gets a result.
 func TestCreateTransfers(t *testing.T) {
 	a := startAPI(t, nil)
 	want := func(id, to string) *pb.Transfer {

@@ -15,13 +15,13 @@ import (
 	"godwit/transfer/task"
 )
 
-// Engine is what the API needs of the system that runs transfers. Its errors
-// are *[errcode.Error], or those of a context that ended. All ids and names are qualified,
-// and a method without one works in the namespace of its context.
+// Engine is the API's interface to the system that runs transfers. Its errors are *[errcode.Error]
+// or context errors. All ids and names are qualified, and a method that takes neither works in the
+// namespace of its context.
 type Engine interface {
-	// NewID returns a plain id for a transfer whose creator has named none.
+	// NewID returns a plain id for a transfer that was requested without an id.
 	NewID(ctx context.Context) string
-	// Create takes a normalized spec. It is idempotent by id; the bool tells
+	// Create creates a transfer from a normalized spec. It is idempotent by id; the bool reports
 	// whether the transfer is new.
 	Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error)
 	Replace(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, error)
@@ -30,29 +30,29 @@ type Engine interface {
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	List(ctx context.Context, q actors.Query) (actors.Page, error)
 	Summary(ctx context.Context) (actors.Summary, error)
-	// Inspect asks the source of a download for what it is.
+	// Inspect requests information about the source of a download.
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
 	// FindResult returns the completed download whose result is current, or nil.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error)
 	// Explain adds sentences about why the transfer does not run.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
-	// Describe says what the content of a download is. It waits for the source's answer.
+	// Describe describes the content of a download. It waits for the source's response.
 	Describe(ctx context.Context, id string, patience time.Duration) (actors.Content, error)
 	// Read streams the result, following the writer to its end.
 	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
-	// Watch follows the transfers named, or all, until it is closed.
+	// Watch follows the named transfers, or all transfers, until the watch is closed.
 	Watch(ids []string) Watch
 }
 
-// Sets is what the API needs of the system for groups and tasks. Specs are
-// normal; lists are in order of names, after the one given; errors are as those
-// of Engine. Pausing, resuming and moving are changes of a group.
+// Sets is the API's interface to the system for groups and tasks. Specs are normalized. Lists are
+// ordered by name and start after the given name. Errors are like those of Engine. Pausing,
+// resuming and moving are changes of a group.
 type Sets interface {
-	// CreateCompletion is idempotent by id; the bool tells whether it is new. A
-	// webhook without a secret stands for whichever the group has: such a spec
-	// finds a group and never makes one (completion.not_found).
+	// CreateCompletion is idempotent by id; the bool reports whether the group is new. A webhook
+	// without a secret matches any secret of an existing group. Such a spec never creates a group,
+	// and fails with completion.not_found instead.
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
-	// CreateCompletionAgain is the same, but that a group which has ended is replaced.
+	// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
 	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	Completion(ctx context.Context, id string) (actors.Completion, error)
 	Completions(ctx context.Context, after string, limit int) (page []actors.Completion, more bool, err error)
@@ -70,7 +70,7 @@ type Sets interface {
 	Task(ctx context.Context, id string) (actors.Task, error)
 	Tasks(ctx context.Context, after string, limit int) (page []actors.Task, more bool, err error)
 	RedeliverTask(ctx context.Context, id string) (actors.Task, error)
-	// UpdateTask takes what is to be changed of a webhook.
+	// UpdateTask applies the changes in spec to the webhook of a task.
 	UpdateTask(ctx context.Context, id string, spec task.Spec) (actors.Task, error)
 	CancelTask(ctx context.Context, id string) (actors.Task, error)
 	DeleteTask(ctx context.Context, id string) error
@@ -78,9 +78,10 @@ type Sets interface {
 
 // Watch delivers the latest state of transfers as it changes.
 type Watch interface {
-	// SkipQueued allows leaving out the first state of transfers that wait for their first slot.
+	// SkipQueued allows the watch to omit the first state of transfers that wait for their first
+	// slot.
 	SkipQueued()
-	// Next waits for a change; io.EOF when all transfers named are terminal.
+	// Next waits for a change. It returns io.EOF when all named transfers are terminal.
 	Next(ctx context.Context) (*record.Snapshot, error)
 	Close()
 }

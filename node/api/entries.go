@@ -48,7 +48,7 @@ func (s *service) ListEntries(ctx context.Context, req *connect.Request[pb.ListE
 	return <-ended
 }
 
-// batchOf returns an entry with those that follow soon.
+// batchOf returns first together with the entries that arrive soon after it.
 func batchOf(first *pb.Entry, more <-chan *pb.Entry) []*pb.Entry {
 	batch, delay := []*pb.Entry{first}, time.After(maxBatchDelay)
 	for size := 0; len(batch) < maxBatchEntries && size < maxBatchBytes; {

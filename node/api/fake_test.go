@@ -21,22 +21,22 @@ import (
 	"godwit/transfer/request"
 )
 
-// fakeEngine keeps transfers in memory and moves them with the real Apply, so
-// that commands are refused as in the real system. Nothing is ever fetched.
+// fakeEngine keeps transfers in memory and advances them with the real Apply, so that commands are
+// refused as in the real system. Nothing is ever fetched.
 type fakeEngine struct {
 	mu    sync.Mutex
 	snaps map[string]*record.Snapshot
-	// changes carries what watches deliver.
+	// changes carries the snapshots that watches deliver.
 	changes chan *record.Snapshot
 	result  []byte
-	// breaks is what results break off with after their last byte, nil for nothing.
+	// breaks is the error that results return after their last byte, or nil.
 	breaks  error
 	content actors.Content
-	// err, when set, is what every call fails with.
+	// err, if set, is returned by every call.
 	err error
 	// creates counts the calls of Create.
 	creates int
-	// spools counts what was spooled in full.
+	// spools counts the sources that were spooled completely.
 	spools int
 }
 
@@ -168,7 +168,7 @@ func (f *fakeEngine) Read(_ context.Context, id string, r actors.ReadOptions) (i
 	return io.NopCloser(io.MultiReader(bytes.NewReader(f.result[r.Offset:]), &brokenOff{f.breaks})), f.err
 }
 
-// brokenOff is the end of a stream, or what it breaks off with.
+// brokenOff ends a stream, either normally or with err.
 type brokenOff struct{ err error }
 
 func (b *brokenOff) Read([]byte) (int, error) { return 0, cmp.Or(b.err, io.EOF) }

@@ -22,7 +22,7 @@ type fakeSets struct {
 	completions map[string]actors.Completion
 	groups      map[string]actors.Group
 	tasks       map[string]actors.Task
-	// moves are those that arrived, creates counts the specs.
+	// moves are the received moves. creates counts the specs.
 	moves   []group.Move
 	creates int
 }

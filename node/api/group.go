@@ -83,7 +83,7 @@ func (s *service) changeGroup(ctx context.Context, name string, change group.Cha
 	})
 }
 
-// checkGroupName is request.CheckID under the name of the field.
+// checkGroupName is like request.CheckID, but its error names the field.
 func checkGroupName(name string) *errcode.Error {
 	e := request.CheckID(name)
 	if e != nil {

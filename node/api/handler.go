@@ -37,19 +37,18 @@ type Config struct {
 	Syncs Syncs
 	// Warm keeps warm sets; nil for a node that has none.
 	Warm WarmSets
-	// Commands and Channels tell which names this node's configuration has for
-	// commands that tasks run and for channels of notifications; nil for none.
-	// The channel "log" is always there.
+	// Commands and Channels report whether this node's configuration has a task command or a
+	// notification channel with the name. Nil means none. The channel "log" always exists.
 	Commands, Channels func(name string) bool
-	// Tokens are required of clients; nil lets everybody in.
+	// Tokens are required of clients; nil disables authentication.
 	Tokens *gate.Tokens
 	// Teams has namespaces and further tokens; nil for a node that has none. Issuers verify OIDC tokens.
 	Teams   *teams.Registry
 	Issuers issuers.Set
 	// Audit may be nil.
 	Audit *audit.Log
-	// Certificates are required of clients too. The server has verified those that
-	// are shown.
+	// Certificates means that clients must also present a certificate. The server has already
+	// verified any presented certificate.
 	Certificates bool
 	// LoopbackHosts accepts only requests whose Host names this machine. It
 	// defends an API without tokens against web pages that rebind their name
@@ -57,22 +56,22 @@ type Config struct {
 	LoopbackHosts bool
 	// PageKey authenticates page tokens and links; nodes of one cluster share it.
 	PageKey []byte
-	// Started returns why no call can be answered yet, or nil; Ready why the node
-	// cannot serve, or nil: users see that.
+	// Started returns why calls cannot be served yet, or nil. Ready returns why the node cannot
+	// serve, or nil; users see this error.
 	Started func() error
 	Ready   func() error
 	// Closing ends streams when it is closed, so that the server can stop.
 	Closing <-chan struct{}
-	// Metrics serves /metrics; nil leaves it out.
+	// Metrics serves /metrics; nil omits the route.
 	Metrics http.Handler
-	// Page serves [ui.Path], the web page; nil leaves it out.
+	// Page serves [ui.Path], the web page; nil omits the route.
 	Page http.Handler
-	// Called is told of every call that has ended: its method, its code ("" for one
-	// that did not fail), and how long it took. It may be nil.
+	// Called, if not nil, is called after every API call with the method, the error code ("" on
+	// success) and the duration.
 	Called func(method, code string, took time.Duration)
-	// Traces: transfers are recorded with the trace that they are created in.
+	// Traces makes the record of a transfer include the trace in which the transfer was created.
 	Traces bool
-	// Attach serves [AttachPath]: see there.
+	// Attach enables [AttachPath].
 	Attach bool
 	Logger *slog.Logger
 }
@@ -164,8 +163,8 @@ func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
 	return closed
 }
 
-// onDemand makes a handler when it is first needed: the node of one command needs few,
-// and would take longer to make all than to move a small file.
+// onDemand builds a handler on first use. The node of a single command needs few handlers, and
+// building all of them would take longer than transferring a small file.
 func onDemand(make func() http.Handler) http.Handler {
 	made := sync.OnceValue(make)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { made().ServeHTTP(w, r) })

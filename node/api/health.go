@@ -5,15 +5,15 @@ import (
 	"net/http"
 )
 
-// AttachPath answers with headers and then stays silent until the node stops:
-// a process that shares the node holds it open to learn of that moment.
+// AttachPath responds with headers and then sends nothing until the node stops. A process that
+// shares the node keeps the response open to detect the stop.
 const AttachPath = "/attached"
 
 func serveLive(w http.ResponseWriter, _ *http.Request) {
 	_, _ = io.WriteString(w, "ok\n")
 }
 
-// readiness answers 200, or 503 with the reason.
+// readiness responds with 200, or with 503 and the reason.
 func readiness(ready func() error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if reason := ready(); reason != nil {
@@ -24,7 +24,7 @@ func readiness(ready func() error) http.Handler {
 	})
 }
 
-// attachment holds the answer open until closing is closed or the client goes.
+// attachment keeps the response open until closing is closed or the client disconnects.
 func attachment(closing <-chan struct{}) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusOK)

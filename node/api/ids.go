@@ -18,7 +18,7 @@ func transferID(ctx context.Context, id string) (string, *errcode.Error) {
 	return caller.Qualify(ctx, id), request.CheckID(id)
 }
 
-// transferIDs is transferID for several ids, each of which it returns once.
+// transferIDs is transferID for several ids. It removes duplicates.
 func transferIDs(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	qualified := make([]string, len(ids))
 	for i, id := range ids {

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxInspected is how much of a content is answered with in bytes.
+// maxInspected is the maximum number of content bytes in a response.
 const maxInspected = 4 << 20
 
 func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.InspectSourceRequest]) (*connect.Response[pb.InspectSourceResponse], error) {
@@ -25,7 +25,7 @@ func (s *service) InspectSource(ctx context.Context, req *connect.Request[pb.Ins
 	}
 	asked := proto.CloneOf(req.Msg.GetTransfer())
 	if asked != nil {
-		// Both are needed by transfers only.
+		// Only a real transfer needs an id and a destination, so placeholders suffice.
 		asked.Id, asked.Destination = "inspected", &pb.Endpoint{Url: "file:///inspected"}
 		asked.ObjectHeaders = nil // they belong to the destination
 	}

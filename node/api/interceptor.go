@@ -18,11 +18,11 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// interceptor is around every call. It makes errors those of the API, ends streams when the node
-// stops, and tells how long a call took.
+// interceptor wraps every call. It converts errors to API errors, ends streams when the node stops,
+// and reports the duration of each call.
 type interceptor struct {
 	*service
-	// called takes the name of the method, and its code, "" for one that did not fail.
+	// called receives the name of the method and its error code, which is "" on success.
 	called func(method, code string, took time.Duration)
 }
 
@@ -60,8 +60,8 @@ func (i interceptor) ended(ctx context.Context, spec connect.Spec, began time.Ti
 	return err
 }
 
-// failure makes any error one of the API. It leaves the HTTP status for the answer, and logs what
-// only the operator may see.
+// failure converts any error to an API error. It sets the HTTP status for the response, and logs
+// the details that only the operator may see.
 func (s *service) failure(ctx context.Context, method string, err error) *connect.Error {
 	err = stopped(ctx, err)
 	event := audit.From(ctx)
@@ -85,7 +85,7 @@ func (s *service) failure(ctx context.Context, method string, err error) *connec
 	return out
 }
 
-// recovered answers for a handler that panicked.
+// recovered returns the error for a handler that panicked.
 func (s *service) recovered(_ context.Context, spec connect.Spec, _ http.Header, reason any) error {
 	panics.Recovered(reason).Log(s.log, "API call panicked", slog.String("procedure", spec.Procedure))
 	return errcode.Errorf(errcode.Internal, "internal error; see the node's log")

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// TestCallsAreTimed counts what reaches a method, under its name and code.
+// TestCallsAreTimed checks that calls that reach a method are counted by method name and code.
 func TestCallsAreTimed(t *testing.T) {
 	var told []string
 	handler := New(Config{Called: func(method, code string, took time.Duration) {

@@ -23,8 +23,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// How long a link to content works. Players ask again at every seek, so the usual
-// time is longer than any film.
+// Lifetimes of a link to content. Media players send a new request at every seek, so the default is
+// longer than any film.
 const (
 	usualLink   = 24 * time.Hour
 	longestLink = 7 * 24 * time.Hour
@@ -57,8 +57,8 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	}), nil
 }
 
-// signature authenticates a link to one transfer, by its qualified id: another one that gets the same id
-// later has links of its own.
+// signature authenticates a link to one transfer, by its qualified id. The link is not valid for a
+// later transfer with the same id.
 func (s *service) signature(id string, created time.Time, expires string) string {
 	m := hmac.New(sha256.New, s.pages.key)
 	fmt.Fprintf(m, "link to content\n%s\n%d\n%s", id, created.UnixNano(), expires)

@@ -82,7 +82,7 @@ func (s *service) query(ctx context.Context, req *pb.ListTransfersRequest) (acto
 	return q, err
 }
 
-// searchText leaves out what is never searched, the query of a web address.
+// searchText removes the query of a web address, which is never searched.
 func searchText(text string) string {
 	if text = strings.TrimSpace(text); locator.SchemeOf(text).TakesHTTPOptions() {
 		text, _, _ = strings.Cut(text, "?")
@@ -90,12 +90,12 @@ func searchText(text string) string {
 	return text
 }
 
-// orders are by the names of fields, as in JSON without regard to case.
+// orders maps field names, as in JSON but ignoring case, to sort orders.
 var orders = map[string]actors.Order{
 	"": actors.ByCreation, "createtime": actors.ByCreation, "finishtime": actors.ByEnd, "size": actors.BySize, "id": actors.ByID,
 }
 
-// order is how a list is to be ordered.
+// order returns the sort order that a request specifies.
 func order(req *pb.ListTransfersRequest) (by actors.Order, descending bool, _ *errcode.Error) {
 	name, descending := strings.CutSuffix(strings.TrimSpace(req.GetOrderBy()), " desc")
 	by, known := orders[strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "_", ""))]

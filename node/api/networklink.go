@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// longestOpening is for how long a network link can be opened.
+// longestOpening is the maximum time for which a network link can be opened.
 const longestOpening = 31 * 24 * time.Hour
 
 func (s *service) ListLinks(context.Context, *connect.Request[pb.ListLinksRequest]) (*connect.Response[pb.ListLinksResponse], error) {

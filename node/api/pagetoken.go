@@ -18,11 +18,11 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// pageTokens turns the place where a page ended into an opaque token and back. A
-// token is bound to the list it came from, filters included, and authenticated,
-// so that a client can neither make one up nor carry one over to another list.
+// pageTokens converts the position where a page ended to an opaque token and back. A token is
+// authenticated and bound to its list, filters included, so that a client can neither forge a token
+// nor use it with a different list.
 //
-// Layout before Base64: the place, then macSize bytes of HMAC-SHA256.
+// The layout before Base64 is the position, then macSize bytes of HMAC-SHA256.
 type pageTokens struct{ key []byte }
 
 const (
@@ -43,7 +43,7 @@ type listRequest interface {
 	GetPageToken() string
 }
 
-// pageSize is how many entries a page shall have.
+// pageSize returns the page size for a request.
 func pageSize(req listRequest) (int, *errcode.Error) {
 	switch size := int(req.GetPageSize()); {
 	case size == 0:
@@ -62,8 +62,8 @@ func (p pageTokens) encode(c actors.Cursor, req *pb.ListTransfersRequest) string
 	return p.seal(append(place, c.ID...), req)
 }
 
-// decode returns the cursor of the request's token: the zero Cursor for an
-// empty one, page.token for one that this cluster did not make for this list.
+// decode returns the cursor of the request's token, or the zero Cursor if the token is empty. It
+// fails with page.token if this cluster did not issue the token for this list.
 func (p pageTokens) decode(req *pb.ListTransfersRequest) (actors.Cursor, error) {
 	place, e := p.open(req)
 	switch {
@@ -77,12 +77,12 @@ func (p pageTokens) decode(req *pb.ListTransfersRequest) (actors.Cursor, error) 
 	return actors.Cursor{Key: int64(binary.BigEndian.Uint64(place)), ID: string(place[keySize:])}, nil
 }
 
-// seal makes a token of the place where a page of a list ended.
+// seal returns the token for the position where a page of a list ended.
 func (p pageTokens) seal(place []byte, req listRequest) string {
 	return base64.RawURLEncoding.EncodeToString(append(place, p.mac(place, req)...))
 }
 
-// open returns the place of the request's token, nil for an empty one.
+// open returns the position in the request's token, or nil if the token is empty.
 func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 	token := req.GetPageToken()
 	if token == "" {
@@ -92,8 +92,8 @@ func (p pageTokens) open(req listRequest) ([]byte, *errcode.Error) {
 		return nil, badToken()
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(token)
-	// A decoder passes over line ends and spare bits: of the texts that it reads
-	// alike, only the one that was given out is a token.
+	// The decoder ignores line ends and spare bits, so several texts decode alike. Only the text
+	// that was issued is a valid token.
 	if err != nil || len(raw) <= macSize || base64.RawURLEncoding.EncodeToString(raw) != token {
 		return nil, badToken()
 	}
@@ -111,8 +111,8 @@ func badToken() *errcode.Error {
 	}
 }
 
-// mac authenticates a place together with the list: the kind of its request and
-// all fields but those that differ from page to page.
+// mac authenticates a position together with its list, which is identified by the type of the
+// request and all fields that stay the same from page to page.
 func (p pageTokens) mac(place []byte, req listRequest) []byte {
 	filters := proto.Clone(req).ProtoReflect()
 	for _, name := range []protoreflect.Name{"page_size", "page_token"} {

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// readChunk is the most bytes one message of a read carries. It is what one
-// stream holds in memory, twice.
+// readChunk is the maximum number of bytes in one message of a read. Each stream holds twice this
+// amount in memory.
 const readChunk = 256 << 10
 
 // ReadTransfer streams the result from an offset, following the writer.
@@ -36,8 +36,8 @@ func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.Read
 	return sendAll(body, stream)
 }
 
-// sendAll copies body to the stream, each read at once so that a follower sees
-// bytes as they are written.
+// sendAll copies body to the stream. It sends each read immediately, so that a follower sees bytes
+// as they are written.
 func sendAll(body io.Reader, stream *connect.ServerStream[pb.ReadTransferResponse]) error {
 	buf := make([]byte, readChunk)
 	for {

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// plain serves GET requests by way of the handler of all calls.
+// plain serves GET requests through calls, the handler of all API calls.
 func (s *service) plain(calls http.Handler, guard auth.Guard) http.Handler {
 	gets := rest.New(rest.Config{
 		Calls: calls, Transfers: s, Failure: s.failure,
@@ -31,7 +31,7 @@ func (s *service) plain(calls http.Handler, guard auth.Guard) http.Handler {
 	})
 }
 
-// serveNothing says what there is to whoever asks for something else.
+// serveNothing responds to a request for an unknown path with a description of the available paths.
 func serveNothing(w http.ResponseWriter, r *http.Request) {
 	gate.Refuse(w, r, http.StatusNotFound, errcode.Errorf(errcode.Path, "nothing is here; read with GET below %s, or POST to /godwit.v1.SERVICE/METHOD, see /openapi.yaml", rest.Prefix))
 }

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// read asks as curl would.
+// read sends a request as curl would.
 func (a *testAPI) read(t *testing.T, path string, headers ...string) (*http.Response, string) {
 	t.Helper()
 	resp, body, err := a.get(t, a.Client(), http.MethodGet, path, headers...)
@@ -19,7 +19,7 @@ func (a *testAPI) read(t *testing.T, path string, headers ...string) (*http.Resp
 	return resp, string(body)
 }
 
-// TestGet reads by GET what methods answer by POST, and gets errors in the same form.
+// TestGet checks that GET routes return the same responses and errors as the POST methods.
 func TestGet(t *testing.T) {
 	a := startAPI(t, nil)
 	_, want := a.post(t, "CreateTransfer", `{"transfer":{"id":"t1","source":{"url":"https://example.com/f"},"destination":{"url":"file:///srv/f"}}}`)

@@ -13,9 +13,9 @@ import (
 	"godwit/transfer"
 )
 
-// service implements TransferService on an Engine, ClusterService on a Cluster,
-// and the services of groups and tasks on Sets. What each method does is said in
-// protos/godwit/v1. It is used by many goroutines and holds no state of its own.
+// service implements TransferService on an Engine, ClusterService on a Cluster, and the services of
+// groups and tasks on Sets. The methods are documented in protos/godwit/v1. A service is used by
+// many goroutines and holds no state of its own.
 type service struct {
 	engine  Engine
 	cluster Cluster
@@ -32,7 +32,7 @@ type service struct {
 
 var _ godwitv1connect.TransferServiceHandler = (*service)(nil)
 
-// answer turns the outcome of an engine call into that of an API call.
+// answer converts the result of an engine call to the result of an API call.
 func answer(snap *record.Snapshot, err error) (*connect.Response[pb.Transfer], error) {
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (s *service) ExplainTransfer(ctx context.Context, req *connect.Request[pb.E
 	return connect.NewResponse(&pb.ExplainTransferResponse{Transfer: translate.ToMessage(snap), Reasons: plainTexts(ctx, reasons)}), nil
 }
 
-// command is the shape of all calls that give one transfer an event.
+// command implements all calls that apply an event to one transfer.
 func (s *service) command(ctx context.Context, id string, ev transfer.Event, etag string) (*connect.Response[pb.Transfer], error) {
 	id, e := transferID(ctx, id)
 	if e != nil {

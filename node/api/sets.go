@@ -11,19 +11,19 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxExamined bounds how many entries one call looks at to fill a page of those
-// that a filter lets pass. Beyond it the page is short and has a token.
+// maxExamined bounds how many entries one call examines to fill a filtered page. If the bound is
+// reached, the page is short and has a token.
 const maxExamined = 10000
 
-// kind is one kind of thing that has a name: nodes, groups, completion groups or tasks.
+// kind is a kind of named resource: nodes, groups, completion groups or tasks.
 type kind[T, M any] struct {
-	// check refuses what cannot be a name.
+	// check rejects an invalid name.
 	check func(name string) *errcode.Error
 	name  func(T) string
 	show  func(T) *M
 }
 
-// call does something to one of them and answers with what it is then.
+// call applies do to the named resource and responds with its new state.
 func (k kind[T, M]) call(ctx context.Context, name string, do func(context.Context, string) (T, error)) (*connect.Response[M], error) {
 	if e := k.check(name); e != nil {
 		return nil, e
@@ -35,7 +35,7 @@ func (k kind[T, M]) call(ctx context.Context, name string, do func(context.Conte
 	return connect.NewResponse(k.show(found)), nil
 }
 
-// remove deletes one of them.
+// remove deletes the named resource.
 func (k kind[T, M]) remove(ctx context.Context, name string, do func(context.Context, string) error) error {
 	if e := k.check(name); e != nil {
 		return e
@@ -59,11 +59,11 @@ func (k owned[T, M]) remove(ctx context.Context, name string, do func(context.Co
 	return k.kind.remove(ctx, name, func(ctx context.Context, name string) error { return do(ctx, caller.Qualify(ctx, name)) })
 }
 
-// fetcher returns entries in order of their names, after the one given.
+// fetcher returns entries ordered by name, starting after the given name.
 type fetcher[T any] func(ctx context.Context, after string, limit int) (page []T, more bool, err error)
 
-// page collects what a request asks for. Next is the token of the page after
-// it, empty at the end.
+// page returns the page that a request asks for. Next is the token of the following page, or empty
+// at the end.
 func (k kind[T, M]) page(ctx context.Context, tokens pageTokens, req listRequest, fetch fetcher[T], keep func(T) bool) (page []*M, next string, err error) {
 	limit, e := pageSize(req)
 	if e != nil {
@@ -81,8 +81,7 @@ func (k kind[T, M]) page(ctx context.Context, tokens pageTokens, req listRequest
 	return page, tokens.seal([]byte(after), req), nil
 }
 
-// collect returns up to limit entries that pass, and the name of the last one
-// looked at.
+// collect returns up to limit entries that keep accepts, and the name of the last entry examined.
 func (k kind[T, M]) collect(ctx context.Context, after string, limit int, fetch fetcher[T], keep func(T) bool) (page []*M, last string, more bool, err error) {
 	for examined := 0; ; {
 		found, more, err := fetch(ctx, after, limit)
@@ -105,8 +104,8 @@ func (k kind[T, M]) collect(ctx context.Context, after string, limit int, fetch 
 	}
 }
 
-// among makes a filter of the statuses that a request names; none lets
-// everything pass.
+// among returns a filter for the statuses that a request names. Without statuses the filter accepts
+// everything.
 func among[E protoreflect.Enum](statuses []E) (func(string) bool, error) {
 	wanted := make(map[string]bool, len(statuses))
 	for _, status := range statuses {

@@ -137,7 +137,7 @@ func TestCompletionGroupDefaults(t *testing.T) {
 	}
 }
 
-// A secret of ours is shown once: by the call that made the group.
+// A generated secret is returned only once, by the call that created the group.
 func TestMadeSecretIsShownOnce(t *testing.T) {
 	a := startAPI(t, nil)
 	const create = `{"completionGroup":{"id":"c1","webhook":{"url":"https://hook.example/?token=CANARY"}}}`
@@ -166,8 +166,8 @@ func TestMadeSecretIsShownOnce(t *testing.T) {
 	}
 }
 
-// TestCompletionGroupAgain makes a group in place of one that has ended. Its receiver
-// goes on with the secret it knows.
+// TestCompletionGroupAgain replaces a group that has ended. The webhook keeps the secret that its
+// receiver knows.
 func TestCompletionGroupAgain(t *testing.T) {
 	a := startAPI(t, nil)
 	const group, again = `"completionGroup":{"id":"c1","webhook":{"url":"https://hook.example/"}}`, `,"again":true}`
@@ -313,7 +313,7 @@ func TestListsOfSets(t *testing.T) {
 	if err := json.Unmarshal([]byte(body), &page); err != nil || status != http.StatusOK || page.NextPageToken == "" {
 		t.Fatalf("%d %s", status, body)
 	}
-	// A token is good for the list that it came from only.
+	// A token is valid only for the list that it came from.
 	status, body = a.post(t, "TaskService/ListTasks", `{"pageToken":"`+page.NextPageToken+`"}`)
 	wantFailure(t, status, body, http.StatusBadRequest, errcode.PageToken, "pageToken")
 	if status, body = a.post(t, "GroupService/ListGroups", `{"pageToken":"`+page.NextPageToken+`"}`); status != http.StatusOK || strings.Contains(body, `"x0"`) {
@@ -321,7 +321,7 @@ func TestListsOfSets(t *testing.T) {
 	}
 }
 
-// A filter that nothing passes does not look at everything in one call.
+// A call with a filter that matches nothing does not examine all entries.
 func TestListsOfSetsEnd(t *testing.T) {
 	calls := 0
 	numbers := kind[int, int]{name: func(n int) string { return fmt.Sprint(n) }}

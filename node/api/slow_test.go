@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// pipeListener hands out connections that exist in memory only, so that
-// deadlines run in the virtual time of a bubble.
+// pipeListener returns in-memory connections, so that deadlines use the virtual time of a synctest
+// bubble.
 type pipeListener struct {
 	conns chan net.Conn
 	done  chan struct{}

@@ -16,9 +16,9 @@ import (
 // maxSpooled bounds the content that one call spools, in bytes.
 const maxSpooled = 1 << 40
 
-// Spooler keeps content for uploads that are to be created. Spool reads r to its
-// end and returns the source under which it lies, and its size in bytes. Its
-// errors are as those of [Engine]; one that r returned is wrapped.
+// Spooler stores content for future uploads. Spool reads r to its end and returns the source under
+// which the content is stored, and its size in bytes. Its errors are like those of [Engine]; an
+// error from r is wrapped.
 type Spooler interface {
 	Spool(ctx context.Context, r io.Reader) (url string, size int64, err error)
 }
@@ -32,13 +32,12 @@ func (s *service) SpoolSource(ctx context.Context, stream *connect.ClientStream[
 	return connect.NewResponse(&pb.SpoolSourceResponse{Url: url, Size: size}), nil
 }
 
-// spooled reads the messages of a call as one content. It holds one message at a
-// time.
+// spooled reads the messages of a call as one stream of bytes. It holds one message at a time.
 type spooled struct {
 	stream *connect.ClientStream[pb.SpoolSourceRequest]
 	rest   []byte
 	size   int64
-	// err is why the content cannot be had in full.
+	// err is why the content is incomplete.
 	err error
 }
 
@@ -69,7 +68,7 @@ func (r *spooled) take(data []byte) {
 	}
 }
 
-// broken is why a stream of a client ended before its time; nil if it did not.
+// broken returns why a client stream ended prematurely, or nil if it ended normally.
 func broken(err error) error {
 	var known *errcode.Error
 	switch {

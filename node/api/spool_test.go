@@ -33,7 +33,7 @@ func (f *fakeEngine) Spool(_ context.Context, r io.Reader) (string, int64, error
 	return fmt.Sprintf("file:///spool/%x", h.Sum(nil)), n, nil
 }
 
-// ways are the protocols that carry a stream of a client.
+// ways are the protocols that support client streams.
 var ways = map[string][]connect.ClientOption{
 	"Connect":      nil,
 	"Connect JSON": {connect.WithProtoJSON()},
@@ -81,7 +81,7 @@ func TestSpoolSourceFails(t *testing.T) {
 	}
 }
 
-// detail is what the API says besides the code of Connect.
+// detail returns the API's error detail, which accompanies the Connect code.
 func detail(err error) *pb.Error {
 	var failed *connect.Error
 	if !errors.As(err, &failed) || len(failed.Details()) == 0 {
@@ -92,7 +92,7 @@ func detail(err error) *pb.Error {
 	return e
 }
 
-// TestBadSpool sends what is no stream of plain messages.
+// TestBadSpool sends requests that are not streams of plain messages.
 func TestBadSpool(t *testing.T) {
 	a := startAPI(t, nil)
 	const streamed = "application/connect+json"
@@ -134,7 +134,7 @@ func TestSpoolSourceNeedsAToken(t *testing.T) {
 	}
 	a := startAPI(t, func(c *Config) { c.Tokens = tokens })
 	stream := a.connect().SpoolSource(t.Context())
-	// Whether it gets that far is up to chance.
+	// Whether this message is sent depends on timing.
 	_ = stream.Send(&pb.SpoolSourceRequest{Data: []byte("x")})
 	if _, err := stream.CloseAndReceive(); connect.CodeOf(err) != connect.CodeUnauthenticated {
 		t.Errorf("without a token: %v", err)

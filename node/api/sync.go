@@ -39,7 +39,8 @@ type Syncs interface {
 	// Approve fails unless run is 0 or the number of the last run.
 	Approve(ctx context.Context, name string, run int64) (*tree.State, error)
 	Delete(ctx context.Context, name string) error
-	// Report yields the entries of the last run, page by page: those with one of the outcomes, or all.
+	// Report yields the entries of the last run page by page, either all entries or only the
+	// entries with the given outcomes.
 	Report(ctx context.Context, name string, only []tree.Outcome) iter.Seq2[[]tree.Entry, error]
 	// Verify yields each entry of the index as Unchanged, as Failed with the difference, or as Skipped
 	// if its content cannot be checked.
@@ -57,7 +58,7 @@ type syncService struct {
 var _ godwitv1connect.SyncServiceHandler = syncService{}
 
 var (
-	// syncKind shows the current or last run, startedSync the run that a request has started.
+	// syncKind shows the current or last run. startedSync shows the run that a request has started.
 	syncKind = ownedKind(tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
 		return translate.ToSync(s, runOf(s, 0))
 	})
@@ -76,8 +77,8 @@ func nextRun(s *tree.State) int64 {
 	return 1
 }
 
-// runOf returns the run with a number, which may be or have been queued. For 0 and for unknown
-// numbers it returns the current or last run, or nil.
+// runOf returns the run with the given number, even if the run is or was only queued. For 0 and for
+// unknown numbers it returns the current or last run, or nil.
 func runOf(s *tree.State, number int64) *tree.Run {
 	for i := range s.Runs {
 		if s.Runs[i].Number == number {

@@ -6,7 +6,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// A command must never take the result of an earlier run for that of the run it has requested.
+// A command must never mistake the result of an earlier run for the result of the run that it
+// requested.
 func TestRunOf(t *testing.T) {
 	ended := tree.Run{Number: 1, Status: tree.StatusSucceeded}
 	active := tree.Run{Number: 2, Status: tree.StatusRunning}

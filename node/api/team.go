@@ -19,7 +19,7 @@ import (
 // teamService implements TeamService.
 type teamService struct {
 	teams *teams.Registry
-	// authenticates is false for a node that lets everybody in.
+	// authenticates is false for a node without authentication.
 	authenticates bool
 }
 
@@ -90,13 +90,13 @@ func (t teamService) DeleteNamespace(ctx context.Context, req *connect.Request[p
 	return respond(&pb.DeleteNamespaceResponse{}, t.teams.DeleteNamespace(ctx, req.Msg.GetName()))
 }
 
-// changeScope has the tokens and bindings that a call may remove.
+// changeScope returns the scope of the tokens and bindings that a call may remove.
 func changeScope(ctx context.Context) teams.Scope {
 	s := auth.SessionOf(ctx)
 	return teams.Scope{Namespace: s.Namespace, Cluster: s.Role == teams.Root}
 }
 
-// listScope is changeScope, but has everything for root unless the call names a namespace.
+// listScope is like changeScope, but covers everything for root unless the call names a namespace.
 func listScope(ctx context.Context) teams.Scope {
 	if s := auth.SessionOf(ctx); s.Role == teams.Root && !s.Explicit {
 		return teams.Scope{Cluster: true}

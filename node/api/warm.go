@@ -12,10 +12,11 @@ import (
 	"godwit/transfer/warm"
 )
 
-// WarmSets is what the API needs of those who keep warm sets. Its errors are those of an
-// [Engine]; a name that no set has is warm.not_found.
+// WarmSets is the API's interface to the system that keeps warm sets. Its errors are like those of
+// an [Engine]; an unknown name gives warm.not_found.
 type WarmSets interface {
-	// CreateWarmSet is idempotent by name, which is plain only here. Secret is for a webhook that has none; used tells that.
+	// CreateWarmSet is idempotent by name. It is the only method that takes a plain name. The
+	// secret is for a webhook that has none, and used reports whether the secret was used.
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)

@@ -29,7 +29,8 @@ func (s *service) Follow(ctx context.Context, ids []string, send func(*pb.WatchT
 	return s.follow(ctx, &pb.WatchTransfersRequest{Ids: ids}, send)
 }
 
-// follow sends nil first: the client learns at once that it is connected.
+// follow sends the changes of the watched transfers. It sends nil first, so that the client learns
+// immediately that it is connected.
 func (s *service) follow(ctx context.Context, req *pb.WatchTransfersRequest, send func(*pb.WatchTransfersResponse) error) error {
 	ids, e := watched(ctx, req.GetIds())
 	if e != nil {
@@ -68,7 +69,7 @@ func watched(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	return transferIDs(ctx, ids)
 }
 
-// errClosing is why a stream's context ended when the node stops.
+// errClosing is the cause with which a stream's context ends when the node stops.
 var errClosing = errcode.Errorf(errcode.ShuttingDown, "the node is stopping; call again")
 
 // untilClosing derives a context that also ends, with errClosing as cause,

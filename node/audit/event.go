@@ -31,7 +31,7 @@ const (
 // maxText bounds each text that a caller can influence, in bytes.
 const maxText = 512
 
-// line is what is written.
+// line is one line of the audit log.
 type line struct {
 	Time      time.Time `json:"time"`
 	Node      string    `json:"node"`
@@ -44,7 +44,7 @@ type line struct {
 	// Targets are the ids or names of records.
 	Targets []string          `json:"targets,omitempty"`
 	Details map[string]string `json:"details,omitempty"`
-	// Result is "ok" or the code of an error, and Cause its message.
+	// Result is "ok" or the code of an error. Cause is the message of the error.
 	Result string `json:"result"`
 	Cause  string `json:"cause,omitempty"`
 }
@@ -80,7 +80,7 @@ func (e *Event) finish() line {
 	return e.line
 }
 
-// SetCaller records who makes the request.
+// SetCaller records the caller of the request.
 func (e *Event) SetCaller(name, role, namespace string) {
 	e.update(func(l *line) { l.Caller, l.Role, l.Namespace = shorten(name), role, shorten(namespace) })
 }
@@ -206,7 +206,7 @@ func (l *line) addDetail(key, value string) {
 // misplaced matches a stored token or a JWT that a caller has put where a name belongs.
 var misplaced = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`gwt_[A-Z2-7]{20,}|eyJ[\w-]+\.eyJ[\w.-]+`) })
 
-// shorten makes a text from a caller fit for the log.
+// shorten makes a text from a caller suitable for the log.
 func shorten(text string) string {
 	if strings.Contains(text, "gwt_") || strings.Contains(text, "eyJ") {
 		text = misplaced().ReplaceAllString(text, "[token]")

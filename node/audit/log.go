@@ -29,8 +29,8 @@ type Log struct {
 	failing bool
 }
 
-// Open opens a log for appending. It returns nil for an empty path. Node is written into each line,
-// and the logger is told when lines are lost.
+// Open opens a log for appending. It returns nil for an empty path. Each line names the node. Lost
+// lines are reported to logger.
 func Open(path, node string, logger *slog.Logger) (*Log, error) {
 	if path == "" {
 		return nil, nil

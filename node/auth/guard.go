@@ -22,7 +22,8 @@ const NamespaceHeader = "Godwit-Namespace"
 
 // Guard is safe for concurrent use.
 type Guard struct {
-	// Tokens have the role root. If Tokens is nil, nobody is authenticated and everybody has that role.
+	// Tokens have the role root. If Tokens is nil, authentication is disabled and every caller has
+	// that role.
 	Tokens *gate.Tokens
 	// Teams is nil for a node that has only the default namespace and no stored tokens.
 	Teams   *teams.Registry
@@ -50,7 +51,8 @@ func (g Guard) Authenticate(next http.Handler) http.Handler {
 }
 
 // Authorize refuses authenticated requests that the rule of a route does not allow. The context of
-// the others has the caller and the namespace, and ends when the caller loses the right.
+// an allowed request carries the caller and the namespace, and ends when the caller loses the
+// right.
 func (g Guard) Authorize(route string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx := r.Context()
@@ -103,7 +105,7 @@ func bearer(header http.Header) string {
 
 var everything = []teams.Grant{{Role: teams.Root}}
 
-// identify returns whom a token identifies. With an error, the identity may still have a name.
+// identify returns the identity of a token. With an error, the identity may still have a name.
 func (g Guard) identify(ctx context.Context, token string) (teams.Identity, error) {
 	switch {
 	case g.Tokens == nil:
@@ -150,8 +152,8 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (teams.Identity, 
 	return who, err
 }
 
-// find looks for something in the registry, and once more in a newer copy: it may just have been
-// created at another node.
+// find searches the registry, and retries with a newer copy, because the item may just have been
+// created on another node.
 func (g Guard) find(ctx context.Context, has func(*teams.Snapshot) bool) (bool, error) {
 	s, err := g.Teams.Current(ctx)
 	if err != nil || has(s) {
@@ -165,7 +167,7 @@ func (g Guard) find(ctx context.Context, has func(*teams.Snapshot) bool) (bool, 
 func (g Guard) recheck(ctx context.Context, s Session, token, route string) error {
 	who, err := g.identify(ctx, token)
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.Auth {
-		// After this code clients open the stream again, with the token that they have by then.
+		// After this error code, clients reopen the stream with their current token.
 		return errcode.Errorf(errcode.AuthExpired, "the token became invalid during the call: %s", e.Message)
 	}
 	if err == nil {

@@ -10,8 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Interceptor does the part of the work that needs the messages of a call: it checks the action of
-// BulkTransfers, and tells the audit log which records a call is about.
+// Interceptor does the work that needs the messages of a call: it checks the action of
+// BulkTransfers, and reports the affected records to the audit log.
 type Interceptor struct{}
 
 // WrapUnary implements [connect.Interceptor].
@@ -35,7 +35,7 @@ func (Interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	}
 }
 
-// bulkRoute treats an unknown action like none.
+// bulkRoute returns the route for an action. An unknown action is treated as unspecified.
 func bulkRoute(action pb.BulkTransfersRequest_Action) string {
 	if action.Descriptor().Values().ByNumber(action.Number()) == nil {
 		action = pb.BulkTransfersRequest_ACTION_UNSPECIFIED

@@ -22,7 +22,7 @@ const (
 	control
 	// write creates, changes and removes.
 	write
-	// read is for content, and for what servers and folders hold.
+	// read is for content, and for listing and inspecting servers and folders.
 	read
 	// manage is for the tokens and remotes of a namespace.
 	manage
@@ -47,7 +47,7 @@ var roles = []struct {
 	{teams.Root, ^rights(0)},
 }
 
-// The routes that are no methods of the API.
+// The routes that are not API methods.
 const (
 	Content     = "Content"
 	Metrics     = "Metrics"
@@ -57,12 +57,13 @@ const (
 
 // rule says who may use a route, and whether its use is logged.
 type rule struct {
-	// needs are the rights of which any one is enough.
+	// needs are the rights that allow the route. Any one of them is enough.
 	needs rights
 	audit audit.Kind
 }
 
-// rules has every route. Methods are named SERVICE/METHOD. Nobody may use a route that is not here.
+// rules has every route. Methods are named SERVICE/METHOD. A route that is not listed is denied to
+// every caller.
 var rules = map[string]rule{
 	Content:     {read, audit.Read},
 	Metrics:     {monitor, ""},

@@ -16,7 +16,8 @@ type Session struct {
 	// Namespace is where the call works. Explicit reports whether the request has named it.
 	Namespace string
 	Explicit  bool
-	// Role is the caller's highest role there, and rights are those of all its roles there.
+	// Role is the caller's highest role in the namespace. rights combines the rights of all the
+	// caller's roles there.
 	Role   teams.Role
 	rights rights
 }
@@ -58,8 +59,9 @@ func (s Session) check(route string) error {
 		s.Name, s.Role, route[strings.IndexByte(route, '/')+1:], strings.Join(allowed, ", "))
 }
 
-// decide selects the namespace of a call and checks the rule of its route. Named are the values of
-// the namespace header. With an error, the session has what was known by then.
+// decide selects the namespace of a call and checks the rule of its route. The argument named holds
+// the values of the namespace header. After an error, the session has the fields that were already
+// known.
 func (g Guard) decide(ctx context.Context, who teams.Identity, named []string, route string) (s Session, err error) {
 	s = Session{Identity: who, Explicit: len(named) > 0 && named[0] != ""}
 	switch {
@@ -81,7 +83,8 @@ func (g Guard) decide(ctx context.Context, who teams.Identity, named []string, r
 	return s, s.check(route)
 }
 
-// selectNamed gives the same error for a foreign namespace as for one that does not exist.
+// selectNamed selects the named namespace. It returns the same error for a foreign namespace as for
+// a nonexistent namespace.
 func (g Guard) selectNamed(ctx context.Context, s *Session, ns string) (err error) {
 	if e := namespace.CheckName(ns); e != nil {
 		return e

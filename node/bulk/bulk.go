@@ -1,6 +1,6 @@
-// Package bulk does one thing to many transfers.
+// Package bulk applies one action to many transfers.
 //
-// It selects them as a list does, and changes each as a call for it alone would.
+// It selects transfers as a list does, and changes each transfer as a separate call would.
 package bulk
 
 import (
@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Transfers are those of a cluster.
+// Transfers gives access to the transfers of a cluster.
 type Transfers interface {
 	List(ctx context.Context, q actors.Query) (actors.Page, error)
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
@@ -27,7 +27,8 @@ type Transfers interface {
 }
 
 const (
-	// page is how many are selected at a time, parallel how many are changed.
+	// page is how many transfers are selected at a time, and parallel is how many are changed
+	// concurrently.
 	page     = 1000
 	parallel = 16
 	// maxIDs and maxRefused bound what an [Outcome] names.
@@ -35,10 +36,10 @@ const (
 	maxRefused = 100
 )
 
-// Job is what is to be done, and to which transfers.
+// Job is an action and the transfers to which it applies.
 type Job struct {
 	Event transfer.Event
-	// Statuses are those that the event fits.
+	// Statuses are the statuses to which the event applies.
 	Statuses []string
 	// Query selects transfers if there are no IDs.
 	Query actors.Query
@@ -47,9 +48,9 @@ type Job struct {
 	DryRun bool
 }
 
-// Outcome is what became of a [Job].
+// Outcome is the result of a [Job].
 type Outcome struct {
-	// Matched counts the transfers that it fits, IDs has the first of them.
+	// Matched counts the transfers to which the job applies. IDs has the ids of the first few.
 	Matched int
 	IDs     []string
 	Changed int
@@ -57,7 +58,7 @@ type Outcome struct {
 	Refused map[string]*errcode.Error
 }
 
-// Run does a job. Its error says why it ended early.
+// Run executes a job. It returns an error if the job ended early.
 func Run(ctx context.Context, t Transfers, job Job) (Outcome, error) {
 	r := &run{transfers: t, job: job, out: Outcome{Refused: map[string]*errcode.Error{}}}
 	work := r.selected
@@ -68,7 +69,7 @@ func Run(ctx context.Context, t Transfers, job Job) (Outcome, error) {
 	return r.out, err
 }
 
-// run is a job at work.
+// run is a job in progress.
 type run struct {
 	transfers Transfers
 	job       Job
@@ -76,15 +77,16 @@ type run struct {
 	out       Outcome
 }
 
-// selected goes through the list in order of creation: what is changed leaves no gap
-// behind where the next page begins, and what is created meanwhile is left alone.
+// selected iterates over the list in order of creation, so that changed transfers do not shift the
+// start of the next page, and transfers created in the meantime are skipped.
 func (r *run) selected(ctx context.Context) error {
 	began := time.Now()
 	q := r.job.Query
 	q.Limit, q.Brief, q.Order, q.Descending = page, true, 0, false
 	switch r.job.Event.(type) {
 	case transfer.Pause, transfer.Cancel:
-		// The newest first: queued transfers would start in place of those that stop.
+		// Change the newest first. Otherwise queued transfers would start in place of the stopped
+		// transfers.
 		if !r.job.DryRun {
 			q.Descending, q.After = true, actors.Cursor{Key: began.UnixNano() + 1}
 		}
@@ -111,7 +113,8 @@ func (r *run) selected(ctx context.Context) error {
 	}
 }
 
-// fitting are the statuses that are wanted, or all if none are named, and allowed.
+// fitting returns the allowed statuses that are also wanted, or all allowed statuses if wanted is
+// empty.
 func fitting(wanted, allowed []string) []string {
 	return slices.DeleteFunc(slices.Clone(allowed), func(s string) bool { return len(wanted) > 0 && !slices.Contains(wanted, s) })
 }
@@ -125,7 +128,7 @@ func (r *run) each(ctx context.Context, ids []string, do func(ctx context.Contex
 	return group.Wait()
 }
 
-// named changes a transfer that nobody has looked at yet.
+// named checks the status of a transfer that was named by id, and changes the transfer.
 func (r *run) named(ctx context.Context, id string) error {
 	snap, err := r.transfers.Get(ctx, id)
 	if err == nil && !slices.Contains(r.job.Statuses, snap.State.Phase.Status()) {
@@ -156,7 +159,7 @@ func (r *run) change(ctx context.Context, id string) error {
 	return nil
 }
 
-// refused notes why one stays as it is. Others follow, unless the caller is gone.
+// refused records why a transfer was not changed. The job continues unless the caller is gone.
 func (r *run) refused(id string, err error) error {
 	var known *errcode.Error
 	if !errors.As(err, &known) {

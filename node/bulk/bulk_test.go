@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// fakeCluster keeps transfers in order of creation and answers in pages of 3.
+// fakeCluster keeps transfers in order of creation and returns pages of 3.
 type fakeCluster struct {
 	mu     sync.Mutex
 	states []transfer.State
@@ -68,7 +68,7 @@ func (s *fakeCluster) Command(_ context.Context, id string, ev transfer.Event, _
 		return nil, err
 	}
 	s.states[s.at(id)] = state
-	// Whatever is done, somebody creates one more.
+	// Each change also creates one more transfer.
 	s.states = append(s.states, transfer.State{Spec: request.Spec{ID: "new" + id}, Phase: transfer.PhaseIdle, Created: time.Now().Add(time.Hour)})
 	return &record.Snapshot{State: state}, nil
 }

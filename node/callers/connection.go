@@ -20,8 +20,8 @@ import (
 const Header = "Godwit-Caller"
 
 // Protocol is the protocol to which a command upgrades its request for [api.AttachPath]. Both sides
-// send JSON values: the command its Settings, the node a welcome; then the node sends queries, and
-// the command a reply to each.
+// send JSON values. The command sends its Settings and the node sends a welcome. After that the
+// node sends queries, and the command replies to each.
 const Protocol = "godwit-caller"
 
 // loginTimeout bounds the wait for a command that is suspended.

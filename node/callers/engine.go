@@ -38,8 +38,8 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 	return snap, err
 }
 
-// create assigns a new transfer before it can start. The transfer of another command is assigned only
-// after the request has turned out to mean that transfer.
+// create assigns a new transfer to the calling command before the transfer can start. A transfer of
+// another command is assigned only after the request has turned out to refer to that transfer.
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {
@@ -98,8 +98,8 @@ func (e engine) Command(ctx context.Context, id string, ev transfer.Event, etag 
 	return e.Engine.Command(ctx, id, ev, etag)
 }
 
-// isStranger reports whether the credentials of a command are meant for another server than that of
-// a transfer.
+// isStranger reports whether the credentials of a command are for a different server than the
+// transfer's server.
 func (c *caller) isStranger(spec *request.Spec) bool {
 	identity := spec.Settings.Identity
 	return identity != "" && c.namesOtherServer(spec) && identity != c.settings.fingerprint(spec).Identity

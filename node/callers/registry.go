@@ -11,14 +11,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// Opener makes the backends for the settings of a command.
+// Opener creates the backends for the settings of a command.
 type Opener func(Settings, Secrets) (*backend.Resolver, error)
 
 // Registry knows the commands of a node and the transfers that each works on. It implements
 // [places.Callers] and is safe for concurrent use.
 type Registry struct {
 	open Opener
-	// nobody has no credentials of any command.
+	// nobody is the resolver without the credentials of any command.
 	nobody *backend.Resolver
 
 	mu       sync.Mutex // guards the fields below
@@ -33,8 +33,8 @@ type caller struct {
 	backends *backend.Resolver
 }
 
-// NewRegistry returns a Registry without commands. Nobody are the backends for work that no command is
-// present for.
+// NewRegistry returns a Registry without commands. The resolver nobody is used for work whose
+// command is not attached.
 func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	return &Registry{open: open, nobody: nobody, attached: map[string]*caller{}, workers: map[string][]*caller{}}
 }
@@ -81,13 +81,15 @@ func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	return r.nobody
 }
 
-// OfTransfer implements [places.Callers]. In order of precedence the backends are those of a running
-// command that works on the transfer, of a running command with the settings that the transfer was
-// created with, and of a command that worked on it until it ended.
+// OfTransfer implements [places.Callers]. It returns the backends of the first command that exists
+// among these: a running command that works on the transfer, a running command with the settings
+// that the transfer was created with, and an ended command that worked on the transfer until it
+// ended.
 func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A stranger is among the workers while its request for the same ID is being refused.
+	// A command with credentials for a different server is among the workers while its request for
+	// the same ID is being refused.
 	workers := slices.DeleteFunc(slices.Clone(r.workers[spec.ID]), func(c *caller) bool { return c.isStranger(spec) })
 	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
 		return workers[i].backends, true

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// named is a store that tells whose it is.
+// named is a store that identifies its owner.
 type named struct {
 	storage.ObjectStore
 	name string

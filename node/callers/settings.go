@@ -1,11 +1,12 @@
 // Package callers lets the commands that share the node of a data folder work with their own
 // settings, whichever process runs the node.
 //
-// A command sends its [Settings] when it attaches and names itself in every request. The node makes
-// stores and clients for each command, and uses those of the command that works on a transfer.
-// Secrets stay with the command until they are needed: the node then requests them over the
-// connection of the attachment, so that a credential_process runs in the environment of its command.
-// Nothing but hashes of the settings is recorded. A service does not use this package.
+// A command sends its [Settings] when it attaches, and identifies itself in every request. The node
+// creates stores and clients for each command, and a transfer uses the stores and clients of the
+// command that works on it. Secrets stay with the command until they are needed. The node then
+// requests them over the connection of the attachment, so that a credential_process runs in the
+// environment of its command. Only hashes of the settings are recorded. A service does not use this
+// package.
 package callers
 
 import (
@@ -24,12 +25,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// SSH is what a person has set up for ssh, and what a service is given for SFTP.
+// SSH holds a user's ssh setup, or the SFTP settings of a service.
 type SSH struct {
-	// User logs in if a URL has no user name.
+	// User is the login name if a URL has no user name.
 	User string
-	// KnownHosts are files with the trusted host keys, Keys files with private keys. Files that do
-	// not exist are ignored.
+	// KnownHosts are files with trusted host keys, and Keys are files with private keys. Files that
+	// do not exist are ignored.
 	KnownHosts, Keys []string
 	// Agent is the socket of an agent, "" for none.
 	Agent string
@@ -52,13 +53,13 @@ func (c Cookies) Jar() *cookies.Jar {
 	return jar
 }
 
-// Settings are what a command takes from its process. All paths are absolute.
+// Settings are the settings that a command reads from its process. All paths are absolute.
 type Settings struct {
 	AWS aws.Settings
 	// AWSError is the reason why the AWS settings cannot be read, or "".
 	AWSError string
 	SSH      SSH
-	// Hub has a secret, a token from the environment.
+	// Hub contains a secret, the token from the environment.
 	Hub hf.Config
 	// Netrc is the path of the file from which Secrets.Login reads.
 	Netrc string

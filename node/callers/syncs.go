@@ -17,8 +17,8 @@ type syncs struct {
 	registry *Registry
 }
 
-// assign makes the command of a request work on a sync, in place of other commands if it sets the
-// sync's settings.
+// assign assigns a sync to the command that made the request. The command replaces other commands
+// if it sets the sync's settings.
 func (s syncs) assign(ctx context.Context, name string, first bool) error {
 	c := callerOf(ctx)
 	if c == nil {

@@ -41,8 +41,8 @@ var (
 	systemFolders = []string{"/etc/ssl/certs", "/etc/pki/tls/certs"}
 )
 
-// Roots returns the certificates that a process with this Trust accepts, or nil if they are those of
-// this process. As in package x509, files that cannot be read are ignored.
+// Roots returns the certificates that a process with this Trust accepts, or nil if they are the
+// same as for this process. As in package x509, unreadable files are ignored.
 func (t Trust) Roots() *x509.CertPool {
 	if runtime.GOOS == "darwin" || runtime.GOOS == "windows" || hash(t) == hash(OwnTrust()) {
 		return nil

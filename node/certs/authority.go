@@ -16,34 +16,34 @@ import (
 	"time"
 )
 
-// How long certificates are valid, in days: that of the authority, and those
-// that it signs. Some systems take no more than 825 days of the latter.
+// Validity in days of the CA certificate and of the certificates that it signs. Some systems accept
+// at most 825 days for the latter.
 const (
 	authorityDays = 3650
 	leafDays      = 730
 )
 
-// clockSkew is how much the clock of a node may be behind that of the authority.
+// clockSkew is how far the clock of a node may be behind the clock of the CA.
 const clockSkew = time.Hour
 
 const day = 24 * time.Hour
 
-// authority signs certificates.
+// authority is a CA that signs certificates.
 type authority struct {
 	cert *x509.Certificate
-	// certPEM is the certificate as its file has it.
+	// certPEM is the content of the certificate file.
 	certPEM []byte
 	key     *ecdsa.PrivateKey
 }
 
-// newAuthority returns a new authority and its key in PEM form.
+// newAuthority returns a new CA and its key in PEM form.
 func newAuthority(now time.Time) (*authority, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, fmt.Errorf("make the authority's key: %w", err)
 	}
 	template := &x509.Certificate{
-		// The text tells the authorities of two folders apart.
+		// The random text distinguishes the CAs of different folders.
 		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit authority " + rand.Text()[:8]},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityDays * day),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
@@ -61,10 +61,10 @@ func newAuthority(now time.Time) (*authority, []byte, error) {
 	return &authority{cert: cert, certPEM: encodeCert(der), key: key}, keyPEM, err
 }
 
-// ErrAuthority is wrapped by the errors for an authority that cannot be used.
+// ErrAuthority is wrapped by the errors for a CA that cannot be used.
 var ErrAuthority = errors.New("the CA cannot be used")
 
-// loadAuthority reads the authority of a folder.
+// loadAuthority reads the CA of a folder.
 func loadAuthority(dir string) (*authority, error) {
 	a, err := readAuthority(dir)
 	if err != nil {
@@ -83,7 +83,7 @@ func readAuthority(dir string) (*authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	// It also compares the two.
+	// X509KeyPair also checks that the key matches the certificate.
 	pair, err := tls.X509KeyPair(certPEM, keyPEM)
 	if err != nil {
 		return nil, fmt.Errorf("read %s and %s: %w", certPath, keyPath, err)

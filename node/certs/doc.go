@@ -1,7 +1,6 @@
-// Package certs creates the credentials of a trial or a small installation: a certificate
-// authority, certificates of nodes and clients, the keys that all nodes share, and the token of
-// the API.
+// Package certs creates the credentials for a trial or a small installation: a CA, certificates of
+// nodes and clients, the keys that all nodes share, and the API token.
 //
-// It owns the folder that it creates, its files and their permissions. It never overwrites a file,
-// never renews or revokes anything, and never reads certificates from elsewhere.
+// The package owns the folder that it creates, including its files and their permissions. It never
+// overwrites a file, never renews or revokes anything, and never reads certificates from elsewhere.
 package certs

@@ -15,7 +15,7 @@ import (
 	"godwit/storage/disk"
 )
 
-// Names of the files in a folder of Init, and in those of Node and Client.
+// Names of the files in the folders that Init, Node and Client create.
 const (
 	AuthorityCert = "ca.pem"
 	GossipKey     = "gossip.key"
@@ -50,7 +50,7 @@ type File struct {
 type Bundle struct {
 	// Folder is an absolute path.
 	Folder string `json:"folder"`
-	// Name is the name of the node or client, "" for an authority.
+	// Name is the name of the node or client, or "" for a CA.
 	Name string `json:"name,omitempty"`
 	// Hosts are the hosts of a node's certificate.
 	Hosts []string `json:"hosts,omitempty"`
@@ -69,9 +69,9 @@ type content struct {
 	data []byte
 }
 
-// Init makes an authority in dir, with the keys that all nodes share and a token
-// of the API. It makes dir where it is missing. The error wraps [fs.ErrExist],
-// and nothing was made, where one of its files is there already.
+// Init creates a CA in dir, with the keys that all nodes share and an API token. It creates dir if
+// necessary. If any of the files already exists, Init creates nothing and returns an error that
+// wraps [fs.ErrExist].
 func Init(dir string) (Bundle, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -91,7 +91,7 @@ func Init(dir string) (Bundle, error) {
 	if err := os.MkdirAll(dir, folderMode); err != nil {
 		return Bundle{}, fmt.Errorf("make %s: %w", dir, err)
 	}
-	// Looked at first, so that a second call leaves nothing half made.
+	// Check all files first, so that a second call leaves no partial result.
 	for _, f := range files {
 		if _, err := os.Lstat(filepath.Join(dir, f.Name)); err == nil {
 			return Bundle{}, fmt.Errorf("make %s: %w", filepath.Join(dir, f.Name), fs.ErrExist)
@@ -129,11 +129,10 @@ func sharedKey() []byte {
 	return []byte(hex.EncodeToString(key) + "\n")
 }
 
-// Node makes the folder dir/name with all that a node needs of an authority made
-// by Init: a certificate for its hosts and for loopback, and copies of what all
-// nodes share. Without hosts the name is the host. The error wraps [ErrInvalid]
-// for a name or host that cannot be used and [fs.ErrExist] where the folder is
-// there already; the folder appears whole or not at all.
+// Node creates the folder dir/name for a node, using the CA that Init created. The folder has a
+// certificate for the node's hosts and for loopback, and copies of the files that all nodes share.
+// If hosts is empty, name is the host. The error wraps [ErrInvalid] for an invalid name or host,
+// and [fs.ErrExist] if the folder already exists. The folder is created atomically.
 func Node(dir, name string, hosts []string) (Bundle, error) {
 	if len(hosts) == 0 {
 		hosts = []string{name}
@@ -152,7 +151,7 @@ func Node(dir, name string, hosts []string) (Bundle, error) {
 	}, GossipKey, SecretsKey, Token)
 }
 
-// loopback are the hosts of every node's certificate: its own machine's.
+// loopback are the local hosts that every node's certificate includes.
 var loopback = []string{"localhost", "127.0.0.1", "::1"}
 
 // Client creates the folder dir/name with the credentials of a client: a certificate that is valid
@@ -164,8 +163,8 @@ func Client(dir, name string) (Bundle, error) {
 	}, Token)
 }
 
-// issue creates a folder with a new certificate and its key, the authority's certificate, and
-// copies of shared files.
+// issue creates a folder with a new certificate and its key, the CA certificate, and copies of
+// shared files.
 func issue(dir string, subject subject, files []content, copies ...string) (Bundle, error) {
 	dir, err := filepath.Abs(dir)
 	if err == nil {
@@ -254,7 +253,7 @@ func create(path string, data []byte, mode fs.FileMode) error {
 	return err
 }
 
-// readPrivate reads a key, if only its owner can.
+// readPrivate reads a key file, and fails if users other than its owner can read it.
 func readPrivate(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

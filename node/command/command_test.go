@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// orphanScript names the environment variable with which this test's binary is
-// a node that runs a script.
+// orphanScript names the environment variable that makes the test binary act as a node that runs a
+// script.
 const orphanScript = "COMMAND_TEST_SCRIPT"
 
 func TestMain(m *testing.M) {
@@ -149,8 +149,8 @@ func TestOutputIsBounded(t *testing.T) {
 	}
 }
 
-// watchFIFO makes a FIFO and returns its path and a function that waits until no process has it
-// open for writing. It calls written when something is written.
+// watchFIFO creates a FIFO and returns its path and a function that waits until no process has it
+// open for writing. It calls written when data is written.
 func watchFIFO(t *testing.T, written func()) (path string, gone func()) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "fifo")

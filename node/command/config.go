@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// DefaultTimeout is how long a command may run unless configured, maxTimeout
-// how long it may be allowed to.
+// DefaultTimeout is the default time limit of a command. maxTimeout is the longest limit that can
+// be configured.
 const (
 	DefaultTimeout = time.Hour
 	maxTimeout     = 24 * time.Hour
@@ -22,15 +22,17 @@ const (
 type Config struct {
 	// Argv is the absolute path of a program and its arguments.
 	Argv []string `yaml:"argv"`
-	// Timeout is how long it may run, DefaultTimeout when 0.
+	// Timeout is how long the command may run; 0 means DefaultTimeout.
 	Timeout time.Duration `yaml:"timeout"`
-	// Env is added to PATH and the variables that identify the task; there are no others.
+	// Env holds additional environment variables. The command gets only these, PATH, and the
+	// variables that identify the task.
 	Env map[string]string `yaml:"env"`
 }
 
 // ConfigError says what is wrong with a command's configuration.
 type ConfigError struct {
-	// Name is the command's, Key that of its setting, "" for the command itself.
+	// Name is the name of the command. Key is the key of the setting, or "" if the error concerns
+	// the whole command.
 	Name, Key string
 	Message   string
 	Err       error
@@ -124,8 +126,8 @@ func checkArgv(argv []string) *ConfigError {
 	return nil
 }
 
-// checkProgram returns the state of a program, or an error if it must not be run, for example
-// because everybody may write it.
+// checkProgram returns the file info of a program, or an error if the program must not be run, for
+// example because it is world-writable.
 func checkProgram(path string) (os.FileInfo, *ConfigError) {
 	info, err := os.Stat(path)
 	switch {

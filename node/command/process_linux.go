@@ -9,8 +9,8 @@ import (
 
 const supported = true
 
-// attributes make a process the leader of a group of its own that dies with the
-// thread that starts it.
+// attributes returns the attributes that make a process the leader of its own group, and kill the
+// process when the thread that started it ends.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -4,8 +4,8 @@ package command
 
 import "syscall"
 
-// supported is false where a child cannot be waited for without reaping it: killing its group
-// would not be safe.
+// supported is false on systems that cannot wait for a child without reaping it, because killing
+// the child's group would not be safe.
 const supported = false
 
 func attributes() *syscall.SysProcAttr { return nil }

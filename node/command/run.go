@@ -25,7 +25,7 @@ const (
 
 // Request is one run.
 type Request struct {
-	// Name is that of a command.
+	// Name is the name of the command.
 	Name string
 	// Task and Attempt identify the run; Input is its standard input.
 	Task    string
@@ -35,14 +35,14 @@ type Request struct {
 
 // Result is how a run ended.
 type Result struct {
-	// Exit is the exit code of a command that ended by itself.
+	// Exit is the exit code of a command that exited on its own.
 	Exit    int
 	HasExit bool
-	// Output is the end of what it printed, both streams together, at most 64
-	// KiB and not always text.
+	// Output is the last 64 KiB or less of the combined standard output and standard error. It is
+	// not always text.
 	Output string
-	// Err is nil only after exit code 0. Its code is exec.unknown, exec.failed or
-	// exec.timeout; when ctx ended, it wraps that error.
+	// Err is nil only after exit code 0. Its code is exec.unknown, exec.failed or exec.timeout. If
+	// ctx ended, Err wraps the context's error.
 	Err *errcode.Error
 }
 
@@ -73,8 +73,8 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 		return Result{Err: e}
 	}
 	exitedItself := supervise(timed, cmd.Process.Pid, r.grace)
-	// The error of Wait is also in the state, except that a process outside of the group has kept
-	// the output open, which is no failure of the command.
+	// The process state also reflects the error of Wait. The exception is a process outside the
+	// group that keeps the output open, which is not a failure of the command.
 	_ = cmd.Wait()
 	res := Result{Output: out.String()}
 	switch {
@@ -125,7 +125,7 @@ func supervise(ctx context.Context, leader int, grace time.Duration) (exitedItse
 	return exitedItself
 }
 
-// setExit sets the result of a command that has ended by itself.
+// setExit sets the result of a command that exited on its own.
 func (r *Result) setExit(name string, state any) {
 	status, ok := state.(syscall.WaitStatus)
 	switch {

@@ -26,15 +26,15 @@ import (
 // Config has the settings of `godwit serve`. The YAML keys are the names of the flags, where there
 // is one.
 type Config struct {
-	// Name is the node's stable name; by default made from the host's name.
+	// Name is the node's stable name. By default it is derived from the host name.
 	Name string `yaml:"name"`
-	// DataDir holds what belongs to this node alone; see [DefaultDataDir].
+	// DataDir holds the data that belongs only to this node; see [DefaultDataDir].
 	DataDir string `yaml:"data-dir"`
 	// APIAddr is host:port of the API, 127.0.0.1:7480 by default.
 	APIAddr string `yaml:"api-addr"`
-	// RemoteAddr and GossipAddr are host:port for other nodes, 127.0.0.1:7481 and
-	// :7482 by default; Advertise is the host by which they reach this one, if it
-	// is another. Join are gossip addresses of some of them.
+	// RemoteAddr and GossipAddr are host:port for other nodes, 127.0.0.1:7481 and :7482 by default.
+	// Advertise is the host at which other nodes reach this node, if that host is different. Join
+	// holds the gossip addresses of some other nodes.
 	RemoteAddr string   `yaml:"remote-addr"`
 	GossipAddr string   `yaml:"gossip-addr"`
 	Advertise  string   `yaml:"advertise"`
@@ -44,11 +44,11 @@ type Config struct {
 	StateStore string `yaml:"state-store"`
 	// Slots is how many transfers run at a time, 32 by default.
 	Slots int `yaml:"slots"`
-	// LimitRate is the rate of all transfers of this node together, for both directions,
-	// UP:DOWN, or a timetable of rates; see [link.ParseTimetable].
+	// LimitRate limits the total rate of all transfers of this node. It is one rate for both
+	// directions, UP:DOWN, or a schedule of rates; see [link.ParseTimetable].
 	LimitRate string `yaml:"limit-rate"`
-	// Transfers wait while less is free: MinFreeDisk on the disk of a destination, MinFreeMemory
-	// for all programs together; 0 is no limit.
+	// Transfers wait while the disk of their destination has less than MinFreeDisk free, or the
+	// machine has less than MinFreeMemory free. 0 means no limit.
 	MinFreeDisk   ByteSize `yaml:"min-free-disk"`
 	MinFreeMemory ByteSize `yaml:"min-free-memory"`
 	// Retention is how long a transfer that has ended is kept: 7 days by default,
@@ -56,51 +56,50 @@ type Config struct {
 	Retention time.Duration `yaml:"retention"`
 	// MemoryBudget bounds the buffers of parts in flight, 256M by default.
 	MemoryBudget ByteSize `yaml:"memory-budget"`
-	// FileRoots are the folders below which file:// destinations may lie; none
-	// refuses file:// altogether.
+	// FileRoots are the folders below which file:// destinations are allowed. Without roots,
+	// file:// is refused altogether.
 	FileRoots []string `yaml:"file-root"`
-	// EgressAllow are networks that sources may lie in although they are not
-	// public, in CIDR form.
+	// EgressAllow lists non-public networks, in CIDR form, in which sources are allowed.
 	EgressAllow []string `yaml:"egress-allow"`
-	// Proxy is the URL of an http, https or socks5 proxy for every host but those of
-	// NoProxy: hosts, domains and networks, or "*". Its address must be public or in
-	// EgressAllow.
+	// Proxy is the URL of an http, https or socks5 proxy, whose address must be public or in
+	// EgressAllow. NoProxy lists the hosts, domains and networks that bypass the proxy, or "*".
 	Proxy   string   `yaml:"proxy"`
 	NoProxy []string `yaml:"no-proxy"`
 	// KnownHosts is the file with the host keys of SFTP servers, [SystemKnownHosts] by
 	// default.
 	KnownHosts string `yaml:"known-hosts"`
-	// APITokenFile has the bearer tokens of the API, one a line; without it no token is needed.
+	// APITokenFile has the bearer tokens of the API, one per line. Without the file no token is
+	// needed.
 	APITokenFile string `yaml:"api-token-file"`
 	// AuditLog is the file to which changes, reads of content and refusals are appended; "-" is
 	// standard output.
 	AuditLog string `yaml:"audit-log"`
-	// TLSCert and TLSKey are PEM files of the API; TLSCA, when set, is the
-	// authority that clients' certificates must come from.
+	// TLSCert and TLSKey are the PEM files of the API. TLSCA, if set, is the CA that must have
+	// issued the clients' certificates.
 	TLSCert string `yaml:"tls-cert"`
 	TLSKey  string `yaml:"tls-key"`
 	TLSCA   string `yaml:"tls-ca"`
 	// GossipKeyFile holds the 32-byte key that all nodes encrypt gossip with.
 	GossipKeyFile string `yaml:"gossip-key-file"`
-	// Gossip probes a member every GossipProbeInterval and suspects it when it does
-	// not answer for GossipProbeTimeout; it is given up after GossipSuspicion
-	// intervals: 1 s, 250 ms and 1 by default. Zero is the default.
+	// Gossip probes a member every GossipProbeInterval (default 1 s), suspects the member if it
+	// does not respond within GossipProbeTimeout (default 250 ms), and declares it dead after
+	// GossipSuspicion intervals (default 1). Zero selects the default.
 	GossipProbeInterval time.Duration `yaml:"gossip-probe-interval"`
 	GossipProbeTimeout  time.Duration `yaml:"gossip-probe-timeout"`
 	GossipSuspicion     int           `yaml:"gossip-suspicion"`
-	// SecretsKeyFile holds the 32-byte key that seals what records must keep
-	// secret; by default one is made in DataDir.
+	// SecretsKeyFile holds the 32-byte key that seals the secrets in records. By default a key is
+	// created in DataDir.
 	SecretsKeyFile string `yaml:"secrets-key-file"`
 	// Insecure allows a reachable API without token and TLS.
 	Insecure bool `yaml:"insecure"`
-	// NoUI leaves out the web page.
+	// NoUI disables the web page.
 	NoUI bool `yaml:"no-ui"`
 	// LogLevel is debug, info, warn or error; info by default. It is for the caller that creates
 	// the Logger.
 	LogLevel string `yaml:"log-level"`
 
-	// Commands are what EXEC tasks may run; Channels are where notifications may
-	// go besides the log. Both are by name, and in the file only.
+	// Commands are the commands that EXEC tasks may run. Channels are the destinations for
+	// notifications besides the log. Both are keyed by name, and can be set only in the file.
 	Commands map[string]command.Config `yaml:"commands"`
 	Channels map[string]Channel        `yaml:"channels"`
 	// Links are network links whose limits transfers share, by name.
@@ -108,8 +107,8 @@ type Config struct {
 	// Issuers are the OpenID Connect providers whose tokens are accepted, by name.
 	Issuers map[string]Issuer `yaml:"issuers"`
 
-	// File is the configuration file, and Reload reads it again, for settings that may change
-	// while the node runs; "" and nil without a file.
+	// File is the configuration file. Reload reads it again, for settings that may change while the
+	// node runs. Without a file they are "" and nil.
 	File   string                 `yaml:"-"`
 	Reload func() (Config, error) `yaml:"-"`
 	// Version is shown to users; Logger may be nil.
@@ -171,8 +170,8 @@ func Errorf(key, format string, args ...any) error {
 // ShownDataDir is [DefaultDataDir] as the help of a flag shows it.
 const ShownDataDir = "~/.local/share/godwit"
 
-// HomeFolder returns $HOME, or where that is not set, as in services of systemd, the home folder of
-// the user; "" if there is none.
+// HomeFolder returns $HOME or, if that is unset as in systemd services, the user's home folder. It
+// returns "" if there is none.
 func HomeFolder(lookup func(string) (string, bool)) string {
 	if home, _ := lookup("HOME"); home != "" {
 		return home
@@ -197,9 +196,8 @@ func DefaultDataDir(lookup func(string) (string, bool)) (string, error) {
 	return filepath.Join(home, ".local", "share", "godwit"), nil
 }
 
-// Validate returns the configuration with its defaults filled in, or a
-// *[Error] that names what is wrong. It reads no file but looks at the
-// permissions of those that hold secrets or are run.
+// Validate returns the configuration with its defaults filled in, or a *[Error] that names the
+// invalid setting. It reads no files, but checks the permissions of secret files and programs.
 func (c Config) Validate() (Config, error) {
 	for _, step := range []func(*Config) error{
 		(*Config).fillNames, (*Config).fillLimits, (*Config).checkAddresses,

@@ -47,7 +47,7 @@ insecure: true
 	}
 }
 
-// Values that YAML would convert to other types, and those that templates write, are read as text.
+// Values that YAML would convert to other types, and values that templates write, are read as text.
 func TestParseConfigTakesWhatPeopleWrite(t *testing.T) {
 	for text, want := range map[string]Config{
 		"name: 012":                           {Name: "012"},

@@ -17,9 +17,9 @@ import (
 // maxConfig bounds a configuration file in bytes.
 const maxConfig = 1 << 20
 
-// Load reads a configuration from a YAML file: one mapping from the names
-// of flags to their values, with commands and channels besides. It refuses unknown and repeated keys and values of
-// a wrong type, naming the key, with an *[Error].
+// Load reads a configuration from a YAML file, which is one mapping from flag names to values, plus
+// commands and channels. For an unknown key, a repeated key or a value of the wrong type, it
+// returns an *[Error] that names the key.
 func Load(path string) (Config, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -92,7 +92,7 @@ func readValue(key string, value *yaml.Node, field reflect.Value) error {
 	return nil
 }
 
-// readMap fills a map from names that the file chooses.
+// readMap fills a map whose keys are names that the file chooses.
 func readMap(key string, value *yaml.Node, field reflect.Value) error {
 	if value.Kind != yaml.MappingNode {
 		return Errorf(key, "line %d: must be a mapping from names", value.Line)
@@ -115,8 +115,8 @@ func readMap(key string, value *yaml.Node, field reflect.Value) error {
 	return nil
 }
 
-// configFields maps the YAML keys to the fields of a struct. An underscore in a key
-// is as good as a hyphen.
+// configFields maps the YAML keys to the fields of a struct. An underscore in a key is equivalent
+// to a hyphen.
 func configFields(v reflect.Value) map[string]reflect.Value {
 	out := make(map[string]reflect.Value)
 	for i := range v.NumField() {

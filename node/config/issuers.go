@@ -12,8 +12,8 @@ import (
 
 // Issuer is an OpenID Connect provider whose tokens the API accepts.
 type Issuer struct {
-	// URL is the value of the claim "iss". The keys are found by discovery below it, unless KeysFile
-	// has them as a JSON Web Key Set.
+	// URL is the value of the claim "iss". The keys are found by discovery below this URL, unless
+	// KeysFile has them as a JSON Web Key Set.
 	URL      string `yaml:"url"`
 	KeysFile string `yaml:"keys-file"`
 	// Audience must be in the claim "aud".
@@ -26,8 +26,8 @@ type Issuer struct {
 	TokenFile string `yaml:"token-file"`
 }
 
-// IsProtectedURL reports whether nobody on the network can alter the responses from a URL: it is an
-// https URL, or an http URL of this machine.
+// IsProtectedURL reports whether the responses from a URL are safe from tampering on the network,
+// which is true for https URLs and for http URLs of this machine.
 func IsProtectedURL(raw string) bool {
 	u, err := url.Parse(raw)
 	return err == nil && u.Host != "" && u.User == nil &&

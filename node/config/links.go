@@ -15,10 +15,12 @@ import (
 
 // Link is a network link whose limits transfers share, see [link.Link].
 type Link struct {
-	// Rate is UP:DOWN or one for both directions; Timetable changes it, within Rate.
+	// Rate is UP:DOWN, or one rate for both directions. Timetable is a schedule that varies the
+	// rate, up to Rate.
 	Rate      string `yaml:"rate"`
 	Timetable string `yaml:"timetable"`
-	// Timezone is that of timetable and budget, by default the local one of the node's system.
+	// Timezone applies to the schedule and the budget. The default is the local time zone of the
+	// node's system.
 	Timezone string `yaml:"timezone"`
 	// Class is free, metered or expensive; free by default.
 	Class  string   `yaml:"class"`
@@ -27,7 +29,7 @@ type Link struct {
 	Hosts  []string `yaml:"hosts"`
 }
 
-// Budget is how much may be moved over a link in each period, see [link.Budget].
+// Budget is how much data may be transferred over a link in each period; see [link.Budget].
 type Budget struct {
 	Bytes ByteSize `yaml:"bytes"`
 	// Every is day or month; month by default.

@@ -20,8 +20,8 @@ type StateStore struct {
 	S3  s3.Config
 }
 
-// ParseStateStore reads dir:///abs/path, percent-encoded where it must be, or
-// s3://bucket/prefix?endpoint=…. The error never repeats the URL.
+// ParseStateStore parses dir:///abs/path, percent-encoded where necessary, or
+// s3://bucket/prefix?endpoint=…. The error never contains the URL.
 func ParseStateStore(raw string) (StateStore, error) {
 	switch scheme, rest, _ := strings.Cut(raw, "://"); scheme {
 	case "dir":
@@ -53,8 +53,8 @@ func (s StateStore) OpenRecords() (storage.RecordStore, error) {
 	return recordlog.Open(s.Dir)
 }
 
-// Pages returns where the pages of syncs are kept: in files of their own, or below the prefix of
-// the records in S3.
+// Pages returns the store for the pages of syncs, which are kept in separate files or, in S3, below
+// the prefix of the records.
 func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 	if s.Dir != "" {
 		return pages.Folder(s.Dir)
@@ -62,15 +62,15 @@ func (s StateStore) Pages(records storage.RecordStore) pages.Objects {
 	return records
 }
 
-// ObjectConfig returns the settings for s3:// sources and destinations: those of the state store,
-// or else those of the AWS command line.
+// ObjectConfig returns the settings for s3:// sources and destinations, taken from the state store
+// or else from the AWS command line's configuration.
 func (s StateStore) ObjectConfig(pool *storage.BufferPool) (s3.Config, error) {
 	cfg := s.S3
 	cfg.Pool, cfg.Reserved = pool, s.HoldsObject
 	return cfg.WithEnvironment()
 }
 
-// HoldsObject reports whether the object "bucket/key" lies among the records, or might for a server
+// HoldsObject reports whether the object "bucket/key" is among the records, or might be on a server
 // that normalizes names.
 func (s StateStore) HoldsObject(name string) bool {
 	return s.Dir == "" && locator.ObjectUnder(name, path.Join(s.S3.Bucket, s.S3.Prefix))
@@ -93,8 +93,8 @@ func (s StateStore) OpenObjects(pool *storage.BufferPool) (*s3.Objects, error) {
 	return objects, err
 }
 
-// Spooled sources are beside the records in S3, where everything below the prefix of the records
-// belongs to them, and in a folder of their own in a file system.
+// In a file system, spooled sources have their own folder. In S3 they are stored beside the prefix
+// of the records, because everything below that prefix belongs to the records.
 const (
 	spoolFolder = "spool"
 	spoolSuffix = "-spool"
@@ -131,8 +131,8 @@ func InSpool(place, spool string) bool {
 	return isObject && locator.ObjectUnder(name, folder)
 }
 
-// Redacted returns the URL of the store without credentials. ParseStateStore can read that of a
-// folder.
+// Redacted returns the URL of the store without credentials. For a folder, ParseStateStore can
+// parse the result.
 func (s StateStore) Redacted() string {
 	if s.Dir != "" {
 		return (&url.URL{Scheme: "dir", Path: s.Dir}).String()

@@ -20,8 +20,7 @@ func TestSpoolPlace(t *testing.T) {
 		if got := state.Spool(); got != want {
 			t.Errorf("%s: %q, want %q", raw, got, want)
 		}
-		// What the node writes itself is no place of the records, and no name that
-		// nobody may use.
+		// The spool must be outside the records, and its name must be a valid location.
 		if want != "" {
 			if _, e := locator.ParseLocation(want+"x", "source"); e != nil {
 				t.Errorf("%s: %v", raw, e)

@@ -16,7 +16,7 @@ import (
 
 // Channel is a webhook for notifications.
 type Channel struct {
-	// Webhook is an https URL, or an http one at an address of EgressAllow.
+	// Webhook is an https URL, or an http URL with an address in EgressAllow.
 	Webhook string `yaml:"webhook"`
 	// SecretFile holds the secret that deliveries are signed with, whsec_ and
 	// Base64. Without one they are not signed.

@@ -1,3 +1,3 @@
-// Package gate decides which requests reach the API: by host, origin, certificate,
-// media type, size and form. It says why the others do not, with a stable code.
+// Package gate decides which requests reach the API, based on host, origin, certificate, media
+// type, size and form. A refused request gets an error with a stable code.
 package gate

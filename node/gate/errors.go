@@ -15,9 +15,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Failure turns any error of the engine into what the client sees, and returns
-// the HTTP status that goes with it for unary calls (0: Connect's own choice).
-// The text of causes stays inside: only code, field and message travel.
+// Failure converts any engine error to the error that the client sees, and returns the HTTP status
+// for unary calls (0 lets Connect choose). Only the code, the field and the message are sent, never
+// the text of causes.
 func Failure(err error) (*connect.Error, int) {
 	var known *errcode.Error
 	switch {
@@ -37,8 +37,8 @@ func Failure(err error) (*connect.Error, int) {
 	return out, known.Code.Info().HTTP
 }
 
-// withSubject returns the message of an error after the field or the object that it concerns, unless the
-// message names that.
+// withSubject returns the message of an error, prefixed with the affected field or object unless
+// the message already names it.
 func withSubject(e *errcode.Error) string {
 	if subject := cmp.Or(e.Field, namespace.Plain(e.Subject)); !strings.Contains(e.Message, subject) {
 		return subject + ": " + e.Message
@@ -78,12 +78,12 @@ func connectCode(code errcode.Code) connect.Code {
 	}
 }
 
-// Refuse answers a request that does not get as far as a handler.
+// Refuse responds to a request that is rejected before it reaches a handler.
 func Refuse(w http.ResponseWriter, r *http.Request, status int, e *errcode.Error) {
 	audit.From(r.Context()).Fail(e)
 	out, _ := Failure(e)
 	// The body of a refused request may still be on its way.
 	w.Header().Set("Connection", "close")
-	// A client that is gone cannot be told.
+	// The write fails only if the client is gone.
 	_ = connect.NewErrorWriter().Write(&statusWriter{ResponseWriter: w, status: status}, r, out)
 }

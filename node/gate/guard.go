@@ -10,10 +10,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// GuardBrowser refuses what only a foreign web page would send. A page of
-// another origin is recognised by Sec-Fetch-Site and Origin; one that rebinds
-// its own name to our address by its Host. No CORS header is ever sent, so a
-// page cannot read answers either.
+// GuardBrowser refuses requests that only a foreign web page would send. A page of another origin
+// is recognised by Sec-Fetch-Site and Origin. A page that rebinds its own name to the node's
+// address is recognised by Host. No CORS header is ever sent, so a page cannot read responses
+// either.
 func GuardBrowser(loopbackHosts bool, next http.Handler) http.Handler {
 	foreign := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -30,7 +30,7 @@ func GuardBrowser(loopbackHosts bool, next http.Handler) http.Handler {
 	})
 }
 
-// isLoopbackHost tells whether a Host header names this machine.
+// isLoopbackHost reports whether a Host header names this machine.
 func isLoopbackHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -43,10 +43,9 @@ func isLoopbackHost(host string) bool {
 	return err == nil && addr.Unmap().IsLoopback()
 }
 
-// EndAfterChunks ends a connection of HTTP/1 after a request that came in
-// chunks. Should it have had a length as well, which the library removes without
-// a word, then somebody on the way may take what follows for another request
-// than we do (RFC 9112, section 6.1).
+// EndAfterChunks closes an HTTP/1 connection after a chunked request. If the request also had a
+// Content-Length, which the library silently removes, an intermediary may disagree with the node
+// about where the next request begins (RFC 9112, section 6.1).
 func EndAfterChunks(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor == 1 && len(r.TransferEncoding) > 0 {
@@ -56,7 +55,7 @@ func EndAfterChunks(next http.Handler) http.Handler {
 	})
 }
 
-// WhenStarted refuses calls as long as there is nothing that could answer them.
+// WhenStarted refuses calls until the node has started.
 func WhenStarted(started func() error, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var e *errcode.Error
@@ -68,7 +67,8 @@ func WhenStarted(started func() error, next http.Handler) http.Handler {
 	})
 }
 
-// RequireCertificate lets a request pass that came with a verified certificate.
+// RequireCertificate, if required is set, accepts only requests that came with a verified
+// certificate.
 func RequireCertificate(required bool, next http.Handler) http.Handler {
 	if !required {
 		return next

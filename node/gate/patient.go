@@ -8,15 +8,16 @@ import (
 	"time"
 )
 
-// patientBuffer is how much is read at once, in bytes: time-outs are not free.
+// patientBuffer is how many bytes are read at a time, because setting a timeout for each read has a
+// cost.
 const patientBuffer = 64 << 10
 
-// patient serves a call whose body is a stream of messages: it may take as long
-// as it likes, but every piece must come in time.
+// patient serves a call whose body is a stream of messages. The call may take any time, but each
+// piece must arrive in time.
 func patient(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	body := &patientBody{body: r.Body, deadline: http.NewResponseController(w)}
-	// The server's own request keeps its body: by that it sees that the body was
-	// not read to its end, and leaves the client time to read why.
+	// The server's own request keeps its body. From that body the server sees that the request was
+	// not read to its end, and gives the client time to read the error.
 	r = r.WithContext(r.Context())
 	r.Body = struct {
 		io.Reader
@@ -30,7 +31,7 @@ type patientBody struct {
 	deadline *http.ResponseController
 }
 
-// Read implements [io.Reader]. The time during which nobody reads does not count.
+// Read implements [io.Reader]. Time between reads does not count towards the timeout.
 func (b *patientBody) Read(p []byte) (int, error) {
 	// A connection without deadlines exists in tests only.
 	_ = b.deadline.SetReadDeadline(time.Now().Add(bodyTimeout))

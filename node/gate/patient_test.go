@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The HTTP server sees by its own request that the body was not read to its end;
-// only then it waits for the client to read why.
+// The HTTP server sees from its own request that the body was not read to its end. Only then does
+// it wait for the client to read the error.
 func TestPatientLeavesTheServersRequest(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("content"))
 	body, seen := r.Body, ""

@@ -18,7 +18,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// MaxRequest bounds the body of a request, in bytes. One of 1 MiB in Base64 fits.
+// MaxRequest bounds the body of a request, in bytes. It is enough for 1 MiB of data in Base64.
 const MaxRequest = 3 << 19
 
 // bodyTimeout is how long a client may take to send its request's body.
@@ -45,9 +45,8 @@ var framings = map[string]framing{
 	"application/grpc-web+json":  {json: true, enveloped: true},
 }
 
-// CheckRequest refuses calls that are not exactly what the API describes
-// before the handler of the protocol sees them: it would ignore some faults and
-// could not name others.
+// CheckRequest refuses calls that do not exactly match the API description. It runs before the
+// protocol's handler, which would ignore some faults and could not name others.
 func CheckRequest(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
@@ -108,8 +107,8 @@ func isIdentity(encodings []string) bool {
 	return true
 }
 
-// checkStream refuses what the protocols would take besides a stream of plain
-// messages. The messages are checked as they come.
+// checkStream refuses anything that the protocols would accept other than a stream of plain
+// messages. The messages are checked as they arrive.
 func checkStream(r *http.Request, frame framing) *errcode.Error {
 	if !frame.enveloped {
 		return errcode.Errorf(errcode.MediaType, "this method takes a stream: use a content type of Connect's streams or of gRPC")
@@ -122,9 +121,9 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 	return nil
 }
 
-// checkBody reads the body, checks that it is one message (in JSON, a strict
-// one of the method called), and puts it back. A client that never ends its
-// body is given up: calls carry no more than one message.
+// checkBody reads the body, checks that it is one message, and puts it back. A JSON message must
+// strictly match the called method. A client that never ends its body times out, because these
+// calls carry only one message.
 func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.Error {
 	deadline := http.NewResponseController(w)
 	// A connection without deadlines exists in tests only.

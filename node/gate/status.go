@@ -5,14 +5,14 @@ import (
 	"net/http"
 )
 
-// Connect derives the HTTP status of a unary failure from its own sixteen codes,
-// which do not tell 409 from 412 or 413 from 429. Clients of Connect read only
-// the body; scripts read the status, so it is set from the table of codes.
+// Connect derives the HTTP status of a unary failure from its own sixteen codes, which do not
+// distinguish 409 from 412 or 413 from 429. Connect clients read only the body, but scripts read
+// the status, so the status is set from the table of codes.
 
-// statusWriter replaces the status of an answer that reports a failure.
+// statusWriter replaces the status of a response that reports a failure.
 type statusWriter struct {
 	http.ResponseWriter
-	// status to send instead, or 0; written before the handler answers.
+	// status is the status to send instead, or 0. It is set before the handler responds.
 	status int
 }
 
@@ -26,21 +26,21 @@ func (w *statusWriter) WriteHeader(status int) {
 // Unwrap lets http.ResponseController flush streams.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// Flush is for those that still ask by type assertion, as Connect does.
+// Flush is for callers that use a type assertion to flush, as Connect does.
 func (w *statusWriter) Flush() {
-	// A client that is gone shows at the next write.
+	// If the client is gone, the next write fails.
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
 type statusKey struct{}
 
-// WithStatus serves r so that its handler can say the status of a failure.
+// WithStatus serves r so that its handler can set the status of a failure.
 func WithStatus(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	sw := &statusWriter{ResponseWriter: w}
 	next.ServeHTTP(sw, r.WithContext(context.WithValue(r.Context(), statusKey{}, sw)))
 }
 
-// WantStatus sets the status of the failure that is about to be answered.
+// WantStatus sets the HTTP status for the failure that is about to be returned.
 func WantStatus(ctx context.Context, status int) {
 	if sw, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		sw.status = status

@@ -9,8 +9,8 @@ import (
 	"godwit/internal/textfile"
 )
 
-// minToken is the least length of a token in bytes: 16 random characters are
-// beyond guessing over a network.
+// minToken is the minimum length of a token in bytes. 16 random characters cannot be guessed over a
+// network.
 const minToken = 16
 
 // Tokens is the set of bearer tokens that a node accepts. It keeps digests
@@ -19,15 +19,14 @@ type Tokens struct {
 	digests atomic.Pointer[[][sha256.Size]byte]
 }
 
-// NewTokens reads tokens, one a line, from the content of a token file. Several
-// tokens allow to replace one without an interruption. Empty lines and lines
-// that begin with # are skipped.
+// NewTokens reads tokens, one per line, from the content of a token file. With several tokens, one
+// can be replaced without an interruption. Empty lines and lines that begin with # are skipped.
 func NewTokens(content []byte) (*Tokens, error) {
 	t := &Tokens{}
 	return t, t.Replace(content)
 }
 
-// Replace swaps all tokens for those of content; on an error they stay.
+// Replace replaces all tokens with the tokens in content. After an error the old tokens remain.
 func (t *Tokens) Replace(content []byte) error {
 	lines, err := textfile.Lines(content)
 	if err != nil {

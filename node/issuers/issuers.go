@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// algorithms are the accepted signatures. All use public keys: with HMAC, everybody who can verify a
-// token could also sign one.
+// algorithms are the accepted signature algorithms. All use public keys, because with HMAC anyone
+// who can verify a token could also sign one.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
@@ -39,7 +39,7 @@ type issuer struct {
 	verifier *oidc.IDTokenVerifier
 }
 
-// Claims are what a valid token says.
+// Claims are the claims of a valid token.
 type Claims struct {
 	// Issuer is the name of the issuer in the configuration.
 	Issuer, Subject string
@@ -67,7 +67,7 @@ func New(configured map[string]config.Issuer, log *slog.Logger) (Set, error) {
 	return s, nil
 }
 
-// Has reports whether there is an issuer of a name.
+// Has reports whether there is an issuer with the name.
 func (s Set) Has(name string) bool {
 	return slices.ContainsFunc(s.issuers, func(i *issuer) bool { return i.name == name })
 }

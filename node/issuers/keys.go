@@ -22,12 +22,14 @@ const (
 	// keysMaxAge is how long keys are used before they are fetched again, so that a key that the
 	// issuer has withdrawn stops working.
 	keysMaxAge = 10 * time.Minute
-	// keysMinAge is the least time between two fetches, which tokens with unknown keys cause.
+	// keysMinAge is the minimum time between two fetches that are caused by tokens with unknown
+	// keys.
 	keysMinAge = 10 * time.Second
 )
 
-// keySet caches the keys of an issuer, and keeps them while the issuer is unavailable. The key set of
-// the library would fetch the keys for every forged token, and would never drop a key otherwise.
+// keySet caches the keys of an issuer, and keeps them while the issuer is unavailable. The
+// library's key set would fetch the keys for every forged token, and without such a fetch would
+// never drop a key.
 type keySet struct {
 	// read returns a JSON Web Key Set.
 	read func(context.Context) ([]byte, error)

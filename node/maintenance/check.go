@@ -66,14 +66,14 @@ type CheckConfig struct {
 	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
 	Objects map[string]storage.PendingLister
-	// Spool is where sources of uploads are spooled, and Places are where results go: URLs that
-	// end in a slash. The buckets that records name are searched too.
+	// Spool is where sources of uploads are spooled, and Places are where results go. All are URLs
+	// that end in a slash. The buckets that records name are searched too.
 	Spool  string
 	Places []string
 	// Sealer opens secrets; if nil, secrets are not checked.
 	Sealer Opener
-	// Repair deletes leftovers; with Unclaimed also those whose destination no record knows, which
-	// may belong to others.
+	// Repair deletes leftovers. With Unclaimed it also deletes leftovers whose destination is in no
+	// record, and which may belong to others.
 	Repair, Unclaimed bool
 }
 
@@ -81,7 +81,7 @@ type CheckConfig struct {
 type checker struct {
 	CheckConfig
 	report Report
-	// buckets are named by records.
+	// buckets are the buckets that records name.
 	buckets map[string]bool
 	links   links
 	syncs   []*recordpb.Sync
@@ -168,10 +168,10 @@ func (c *checker) checkSecret(key string, m proto.Message) {
 	}
 }
 
-// link is a record that another one needs.
+// link is a reference from one record to a record that it needs.
 type link struct{ from, to, why string }
 
-// links are the keys of all records in shards, and which of them other records need.
+// links holds the keys of all records in shards, and the references between records.
 type links struct {
 	keys   map[string]bool
 	needed []link
@@ -206,7 +206,8 @@ func (l *links) note(key string, m proto.Message) {
 	}
 }
 
-// checkLinks reports missing records. As nodes may run, each is looked up again before.
+// checkLinks reports missing records. Because nodes may be running, each record is looked up again
+// before it is reported.
 func (c *checker) checkLinks(ctx context.Context) error {
 	for _, need := range c.links.needed {
 		if c.links.keys[need.to] {

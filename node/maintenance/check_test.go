@@ -259,8 +259,8 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// leftovers tests one of each: uploads that a record names or may soon name, those of an ended
-// transfer and of unknown destinations, and spooled sources.
+// leftovers tests one of each kind: uploads that a record names or may soon name, uploads of an
+// ended transfer, uploads to unknown destinations, and spooled sources.
 func leftovers(t *testing.T, p *testObjects) {
 	w := newTestStore(t)
 	resultName := func(name string) string { return p.results + "/" + name }
@@ -355,8 +355,8 @@ func (m *hookStore) ListPending(ctx context.Context, place string, visit func(st
 	return err
 }
 
-// TestANodeGoesOnMeanwhile checks that an upload is not deleted if a record names it after it was
-// listed.
+// TestANodeGoesOnMeanwhile checks that an upload is not deleted if a record begins to name it after
+// the listing.
 func TestANodeGoesOnMeanwhile(t *testing.T) {
 	p := fileObjects(t)
 	w := newTestStore(t)

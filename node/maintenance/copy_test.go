@@ -227,7 +227,7 @@ func TestImportWantsAnEmptyStore(t *testing.T) {
 	}
 }
 
-// leaseRenewingStore is a store on which a node renews its lease whenever that is read.
+// leaseRenewingStore is a store on which a node renews its lease whenever the lease is read.
 type leaseRenewingStore struct{ storage.RecordStore }
 
 func (r leaseRenewingStore) Get(ctx context.Context, key string) (storage.Record, error) {
@@ -252,7 +252,7 @@ func TestImportLeavesAStoreInUseAlone(t *testing.T) {
 	}
 }
 
-// idleNodeStore is a store on which a node renews its lease only after that was woken.
+// idleNodeStore is a store on which a node renews its lease only after the lease has been woken.
 type idleNodeStore struct{ storage.RecordStore }
 
 func (s idleNodeStore) Get(ctx context.Context, key string) (storage.Record, error) {
@@ -346,8 +346,8 @@ func TestInterruptedReplacements(t *testing.T) {
 	}
 }
 
-// joiningNodeStore is a store on which a node that has read the cluster record before it was
-// locked writes its lease when the last record is restored.
+// joiningNodeStore simulates a node that read the cluster record before it was locked. The node
+// writes its lease when the last record is restored.
 type joiningNodeStore struct{ storage.RecordStore }
 
 func (j joiningNodeStore) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {

@@ -33,8 +33,9 @@ const (
 	kindUnknown    = "unknown"
 )
 
-// shardsPrefix is the prefix of records in shards, probePrefix that of probes. Probes, the table
-// of owners, summaries of ended records and pages of syncs are not exported: nodes create them again.
+// shardsPrefix is the prefix of records in shards, and probePrefix is the prefix of probes. Probes,
+// the table of owners, summaries of ended records and pages of syncs are not exported, because
+// nodes recreate them.
 const (
 	shardsPrefix = "shards/"
 	probePrefix  = "probe/"
@@ -43,7 +44,7 @@ const (
 // keyInfo is the kind and id of a record, as its key says.
 type keyInfo struct {
 	kind, id string
-	// folder is that of the shard.
+	// folder is the folder of the shard.
 	folder string
 }
 
@@ -77,7 +78,8 @@ func parseKey(key string) keyInfo {
 	return keyInfo{kind: kindUnknown}
 }
 
-// fault describes an invalid record. Newer reports that only its version is newer.
+// fault describes an invalid record. Its field newer reports that the only problem is a newer
+// version.
 type fault struct {
 	why   string
 	newer bool

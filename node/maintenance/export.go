@@ -17,12 +17,12 @@ import (
 // read.
 var ErrNoStore = errors.New("there is no state of a cluster")
 
-// Export writes a copy of all records except the leases of nodes. Nodes may run meanwhile: each
-// record is read as a whole, at some time during the export. Damaged records are omitted, and
-// named in the summary.
+// Export writes a copy of all records except the leases of nodes. Nodes may keep running: each
+// record is read atomically, at some time during the export. Damaged records are omitted, and named
+// in the summary.
 //
-// Records are read before those that they refer to: warm sets, then completion groups, then
-// transfers, then groups, then tasks. So a group that has fired is exported with its task.
+// Each record is read before the records that it refers to. The order is warm sets, completion
+// groups, transfers, groups, tasks. A group that has fired is therefore exported with its task.
 func Export(ctx context.Context, records storage.RecordStore, version string, w io.Writer) (Summary, error) {
 	rec, cluster, err := readCluster(ctx, records)
 	if err != nil {

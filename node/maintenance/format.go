@@ -40,17 +40,17 @@ type Header struct {
 	Format    int       `json:"format"`
 	ClusterID string    `json:"clusterId"`
 	Time      time.Time `json:"time"`
-	// Version is that of the godwit which made it.
+	// Version is the version of godwit that wrote the copy.
 	Version string `json:"version"`
 }
 
 // Trailer ends a copy.
 type Trailer struct {
 	Records int64 `json:"records"`
-	// Bytes are those of all records.
+	// Bytes is the total size of all records.
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
-	// LeftOut are the keys of records that were damaged already.
+	// LeftOut are the keys of records that were omitted because they were damaged.
 	LeftOut []string `json:"leftOut"`
 }
 
@@ -60,7 +60,7 @@ type Summary struct {
 	Trailer
 }
 
-// ErrCopy is wrapped by the errors for a file that is no complete copy.
+// ErrCopy is wrapped by the errors for a file that is not a complete copy.
 var ErrCopy = errors.New("the file is not a complete backup of a state store")
 
 // sum is the running checksum of a copy.

@@ -27,7 +27,7 @@ var (
 // maxWrites is how many records are written at a time.
 const maxWrites = 16
 
-// ImportConfig says how a copy is put back.
+// ImportConfig specifies how a copy is restored.
 type ImportConfig struct {
 	// Replace removes the existing records of the store first.
 	Replace bool
@@ -36,13 +36,12 @@ type ImportConfig struct {
 	LeaseExpiry time.Duration
 }
 
-// Import restores a copy into an empty store. It reads the copy twice: nothing is written before
-// all of it was checked. While it writes no node can start on the store; an interrupted import is
-// repeated with Replace.
+// Import restores a copy into an empty store. It reads the copy twice, so that nothing is written
+// before the whole copy has been checked. No node can start on the store while Import writes. An
+// interrupted import must be repeated with Replace.
 //
-// Each record gets a new write id, a higher epoch than it ever had, and no owner. So the next
-// write of a node that owned it before the restore is refused, and older ETags of the API match
-// nothing.
+// Each record gets a new write id, a higher epoch than it ever had, and no owner. As a result, the
+// next write by the record's former owner is refused, and older ETags of the API match nothing.
 func Import(ctx context.Context, records storage.RecordStore, r io.ReadSeeker, cfg ImportConfig) (Summary, error) {
 	summary, cluster, err := verifyCopy(r)
 	if err != nil {
@@ -144,8 +143,8 @@ func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cl
 	})
 }
 
-// unlock lets nodes start, unless one has read the cluster record before it was locked and has
-// started.
+// unlock lets nodes start. It fails if a node read the cluster record before it was locked and has
+// started since.
 func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, version storage.Version) error {
 	err := eachKey(ctx, records, actors.LeasePrefix, func(page []string) error {
 		if len(page) > 0 {
@@ -170,7 +169,7 @@ func unlock(ctx context.Context, records storage.RecordStore, cluster *recordpb.
 	return nil
 }
 
-// restore writes all records of a copy but that of the cluster.
+// restore writes all records of a copy except the cluster record.
 func restore(ctx context.Context, records storage.RecordStore, r io.Reader, epoch uint64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxWrites)
@@ -217,7 +216,7 @@ func resetEnvelope(key string, body []byte, epoch uint64) ([]byte, error) {
 	return out, nil
 }
 
-// maxTries is how often a write with an unknown outcome is tried.
+// maxTries is how often a write with an unknown outcome is attempted.
 const maxTries = 3
 
 // create writes a record that must not exist.

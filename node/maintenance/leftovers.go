@@ -17,25 +17,25 @@ import (
 	"godwit/transfer/request"
 )
 
-// Leftovers are uploads and partial files that no record knows, and spooled sources that no
-// transfer names. A transfer is recorded before it begins an upload, and the upload soon after; so
-// what no record names after a day without changes is not in use. The records are read after the
-// stores were listed.
+// Leftovers are uploads and partial files that no record refers to, and spooled sources that no
+// transfer names. A transfer is recorded before it begins an upload, and the upload is recorded
+// soon after. Anything that is unchanged for a day and that no record names is therefore not in
+// use. The records are read after the stores have been listed.
 
 // claims are the uploads, sources and destinations that records name.
 type claims struct {
-	// uploads are the uploads by claimKey, sources the URLs.
+	// uploads is keyed by claimKey, and sources by URL.
 	uploads, sources map[string]bool
-	// open are the destinations of transfers that may have an upload that is not recorded yet,
-	// ended those of all others.
+	// open holds the destinations of transfers that may have an unrecorded upload. ended holds the
+	// destinations of all other transfers.
 	open, ended map[string]bool
 	// unreadable counts the records of transfers that cannot be read.
 	unreadable int
 }
 
-// claimKey identifies an upload both in records and in stores: a partial file by its own name,
-// which is unique whatever links lead to it, an upload in S3 without the mark for missing
-// checksums.
+// claimKey identifies an upload both in records and in stores. A partial file is identified by its
+// own name, which is unique regardless of the links that lead to it. An upload in S3 is identified
+// without the mark for missing checksums.
 func claimKey(scheme, name, id string) string {
 	if locator.SchemeNamed(scheme).IsLocal() {
 		name = ""
@@ -114,12 +114,12 @@ func (c *claims) classify(scheme string, p storage.Pending) uploadStatus {
 	return uploadUnclaimed
 }
 
-// candidate is an object or upload that was not changed for long.
+// candidate is an object or upload that has been unchanged for a long time.
 type candidate struct {
 	scheme    string
 	pending   *storage.Pending
 	published *storage.Published
-	// spooled: it is in the spool of upload sources.
+	// spooled reports that the candidate is in the spool of upload sources.
 	spooled bool
 }
 
@@ -263,7 +263,7 @@ func (c *checker) candidatesIn(ctx context.Context, place string) ([]candidate, 
 	})
 }
 
-// isOld reports whether an upload exists and was not changed for long.
+// isOld reports whether an upload exists and has been unchanged for a long time.
 func (c *checker) isOld(ctx context.Context, scheme string, p storage.Pending) (bool, error) {
 	store := c.Objects[scheme]
 	now, err := store.Clock(ctx, p.Upload.Name)

@@ -16,8 +16,8 @@ const (
 	maxReads = 16
 )
 
-// stored is a record that was read. If the store has lost its body, that is nil and readErr the
-// reason.
+// stored is a record that was read. If the store has lost the body, the body is nil and readErr is
+// the reason.
 type stored struct {
 	storage.Record
 	readErr error

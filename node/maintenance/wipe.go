@@ -14,7 +14,7 @@ import (
 	"godwit/storage"
 )
 
-// wipe removes all records except that of the cluster.
+// wipe removes all records except the cluster record.
 func wipe(ctx context.Context, records storage.RecordStore) error {
 	var keys []string
 	err := eachKey(ctx, records, "", func(page []string) error {
@@ -52,8 +52,8 @@ func remove(ctx context.Context, records storage.RecordStore, key string) error 
 	}
 }
 
-// checkIdle returns an error if a node runs on the store, that is, if it renews a lease while it
-// is observed.
+// checkIdle returns an error if a node is running on the store, that is, if a lease is renewed
+// during the observation.
 func checkIdle(ctx context.Context, records storage.RecordStore, expiry time.Duration) error {
 	if err := wakeLeases(ctx, records); err != nil {
 		return err

@@ -13,16 +13,16 @@ import (
 	"godwit/panics"
 )
 
-// diskPatience is how long a file system may take to tell its free space: one that
-// hangs must not take the other metrics away.
+// diskPatience is how long a file system may take to report its free space, so that a hanging file
+// system does not block the other metrics.
 const diskPatience = time.Second
 
-// diskSpace tells how much room is left where a node writes.
+// diskSpace reports the free space in the folders to which a node writes.
 type diskSpace struct {
 	desc    *prometheus.Desc
 	free    func(folder string) (bytes float64, err error)
 	folders []string
-	// asked are the folders whose file systems have not answered yet, by index.
+	// asked marks, by index, the folders whose file systems have not responded yet.
 	asked []atomic.Bool
 }
 
@@ -42,7 +42,7 @@ func newDiskSpace(folders []string) *diskSpace {
 // Describe implements [prometheus.Collector].
 func (d *diskSpace) Describe(out chan<- *prometheus.Desc) { out <- d.desc }
 
-// Collect implements [prometheus.Collector]. It leaves out what is not known in time.
+// Collect implements [prometheus.Collector]. It omits values that are not available in time.
 func (d *diskSpace) Collect(out chan<- prometheus.Metric) {
 	type answer struct {
 		folder string

@@ -9,7 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// TestDiskSpaceOfAFileSystemThatHangs leaves it out, and asks it once only.
+// TestDiskSpaceOfAFileSystemThatHangs checks that a hanging file system is omitted, and is queried
+// only once.
 func TestDiskSpaceOfAFileSystemThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDiskSpace([]string{"/good", "/hangs", "/gone", "/good/"})

@@ -11,22 +11,22 @@ import (
 )
 
 const (
-	// shownHosts is how many hosts have series of their own: those that are used most.
-	// The others share the label otherHosts.
+	// shownHosts is how many of the most used hosts have their own series. The other hosts share
+	// the label otherHosts.
 	shownHosts = 20
 	otherHosts = "other"
 	// knownHosts bounds the hosts that are compared.
 	knownHosts = 1000
 )
 
-// hostMetrics counts by far host.
+// hostMetrics counts by remote host.
 type hostMetrics struct {
 	bytes, errors, throttled *prometheus.CounterVec
 
 	mu sync.Mutex
 	// used is how much a host was used lately: an error weighs as much as a MiB.
 	used map[string]float64
-	// busy has the hosts that are shown, and until when each asked to be left alone.
+	// busy maps each shown host to the end of the backoff that the host requested.
 	busy   map[string]time.Time
 	ranked time.Time
 }
@@ -52,8 +52,8 @@ func (h *hostMetrics) moved(host string, n int64) {
 	h.bytes.WithLabelValues(h.label(host, float64(n)/(1<<20))).Add(float64(n))
 }
 
-// failed counts a failed request; wait is for how long the host asked to be left
-// alone. Waits that overlap count once.
+// failed counts a failed request; wait is the backoff that the host requested. Overlapping waits
+// count once.
 func (h *hostMetrics) failed(host string, wait time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -98,8 +98,8 @@ func (h *hostMetrics) shown() int {
 	return n
 }
 
-// rank ends the series of hosts that others have overtaken. Their next use begins
-// new ones at 0, which Prometheus takes for a restart.
+// rank deletes the series of hosts that other hosts have overtaken. The next use of such a host
+// starts new series at 0, which Prometheus treats as a restart.
 func (h *hostMetrics) rank() {
 	h.ranked = time.Now()
 	for host := range h.used {

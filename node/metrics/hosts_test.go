@@ -25,7 +25,7 @@ func (m *Meter) hostSeries(t *testing.T) map[string]float64 {
 	return out
 }
 
-// TestHostsAreBounded uses many hosts: those that are used most have series.
+// TestHostsAreBounded uses many hosts, and checks that the most used hosts have series.
 func TestHostsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New("v")
@@ -47,7 +47,7 @@ func TestHostsAreBounded(t *testing.T) {
 	})
 }
 
-// TestThrottledSecondsOverlap has two transfers told the same by their host.
+// TestThrottledSecondsOverlap checks two transfers that get the same backoff from their host.
 func TestThrottledSecondsOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := New("v")

@@ -1,4 +1,4 @@
-// Package metrics counts for Prometheus what happens on one node.
+// Package metrics provides the Prometheus metrics of one node.
 package metrics
 
 import (
@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Meter counts what happens on one node, in a registry of its own, beside what
-// Go and the system say of its process. No label ever holds a URL or the id of a transfer.
+// Meter counts the events of one node in its own registry, which also has the Go and process
+// metrics. No label ever holds a URL or the id of a transfer.
 type Meter struct {
 	registry    *prometheus.Registry
 	transfers   *prometheus.GaugeVec
@@ -101,7 +101,7 @@ func (m *Meter) histogram(name, help string, buckets []float64, labels ...string
 	return v
 }
 
-// Use shows what a node may use, and what is in use of its buffers and folders.
+// Use adds metrics for the limits of a node, and for the usage of its buffers and folders.
 func (m *Meter) Use(slots int, buffers *storage.BufferPool, folders []string) {
 	m.registry.MustRegister(newDiskSpace(folders))
 	m.gauge("godwit_slots", "Transfers that may run at a time.").WithLabelValues().Set(float64(slots))
@@ -111,8 +111,8 @@ func (m *Meter) Use(slots int, buffers *storage.BufferPool, folders []string) {
 	}, func() float64 { return float64(buffers.InUse()) }))
 }
 
-// begin makes the series that are not there yet 0: a rule about what grows shall
-// see the first of it, and a rule about a series that is missing sees nothing.
+// begin initializes the missing series to 0. A rule cannot evaluate a missing series, so a rule
+// about growth would miss the first increase.
 func (m *Meter) begin() {
 	for n, name := range pb.Transfer_Status_name {
 		if n != int32(pb.Transfer_STATUS_UNSPECIFIED) {
@@ -162,7 +162,7 @@ func (m *Meter) begin() {
 	}
 }
 
-// Handler answers with all metrics.
+// Handler returns a handler that serves all metrics.
 func (m *Meter) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
@@ -210,7 +210,7 @@ func (m *Meter) StateWrite(op, result string, took time.Duration) {
 	m.storeTimes.WithLabelValues(op).Observe(took.Seconds())
 }
 
-// Members says how many members of the cluster are in a state.
+// Members sets the number of cluster members that are in a state.
 func (m *Meter) Members(state cluster.State, n int) {
 	m.members.WithLabelValues(string(state)).Set(float64(n))
 }

@@ -1,5 +1,5 @@
-// Package openapi holds the OpenAPI document of the API, which protos/generate.sh makes from the
-// .proto files and the routes of package rest.
+// Package openapi holds the OpenAPI document of the API, which protos/generate.sh generates from
+// the .proto files and the routes of package rest.
 package openapi
 
 import _ "embed"

@@ -26,7 +26,7 @@ security:
 tags:
   - description: The same calls by GET, for curl and browsers.
     name: Reading
-  - description: Every node answers for every node. A name that no member has is node.not_found.
+  - description: ClusterService shows and operates nodes and network links. Any node handles requests about any other node. An unknown node name fails with node.not_found.
     name: ClusterService
   - name: TransferService
   - name: TaskService
@@ -43,7 +43,7 @@ tags:
 paths:
   /godwit.v1.ClusterService/CordonNode:
     post:
-      description: Gives a node nothing new, and what it has to others. Where there are none, it goes on with what it has begun, and all else is paused.
+      description: Stops a node from receiving new work, and moves its work to other nodes. If no other node can take the work, the node finishes its running transfers and pauses the rest.
       operationId: CordonNode
       requestBody:
         content:
@@ -64,7 +64,7 @@ paths:
         - ClusterService
   /godwit.v1.ClusterService/DrainNode:
     post:
-      description: 'Makes a node give away all that it has, and answers when it has nothing left, which may take minutes. A caller that goes away ends only its own wait: the drain goes on, and the same call waits for it again.'
+      description: Makes a node hand all its work to other nodes, and responds when the node has none left, which may take minutes. The drain continues if the caller disconnects; repeating the call waits for the same drain.
       operationId: DrainNode
       requestBody:
         content:
@@ -105,7 +105,7 @@ paths:
         - ClusterService
   /godwit.v1.ClusterService/ListLinks:
     post:
-      description: The network links that the configuration of the node that answers names, in order of their names.
+      description: Lists the network links in the configuration of the responding node, ordered by name.
       operationId: ListLinks
       requestBody:
         content:
@@ -126,7 +126,7 @@ paths:
         - ClusterService
   /godwit.v1.ClusterService/ListNodes:
     post:
-      description: Ordered by name, members that died lately included.
+      description: Lists the members by name, including members that died recently.
       operationId: ListNodes
       requestBody:
         content:
@@ -147,7 +147,7 @@ paths:
         - ClusterService
   /godwit.v1.ClusterService/OpenLink:
     post:
-      description: Lets all transfers use a link for some time, whatever its timetable and their cost policies say. Its rate and budget hold. A name that the configuration does not have is link.not_found.
+      description: Lets all transfers use a link for some time, regardless of the link's schedule and their cost policies. The rate and the budget of the link still apply. A name that is not in the configuration fails with link.not_found.
       operationId: OpenLink
       requestBody:
         content:
@@ -168,7 +168,7 @@ paths:
         - ClusterService
   /godwit.v1.ClusterService/UncordonNode:
     post:
-      description: Takes back a cordon and a drain.
+      description: Undoes CordonNode and DrainNode.
       operationId: UncordonNode
       requestBody:
         content:
@@ -189,7 +189,7 @@ paths:
         - ClusterService
   /godwit.v1.CompletionService/AddTransfers:
     post:
-      description: Adds transfers that exist; refused with completion.enabled afterwards.
+      description: Adds existing transfers to a group. Fails with completion.enabled once the group is enabled.
       operationId: AddTransfers
       requestBody:
         content:
@@ -210,7 +210,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/CreateCompletionGroup:
     post:
-      description: 'Idempotent by id: the same settings answer with the group as it is, others with id.conflict.'
+      description: 'Creates a completion group. Idempotent by id: the same settings return the existing group, and different settings fail with id.conflict.'
       operationId: CreateCompletionGroup
       requestBody:
         content:
@@ -231,7 +231,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/DeleteCompletionGroup:
     post:
-      description: Refused with state.conflict while it has members and has not ended.
+      description: Fails with state.conflict if the group has members and has not ended.
       operationId: DeleteCompletionGroup
       requestBody:
         content:
@@ -252,7 +252,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/EnableCompletionGroup:
     post:
-      description: Ends adding and lets the group fire; of one that is enabled, does nothing.
+      description: Closes a group to new members and allows it to fire. Has no effect on an enabled group.
       operationId: EnableCompletionGroup
       requestBody:
         content:
@@ -313,7 +313,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
     post:
-      description: Makes a group of the failed members of one that has ended, with the same task, retries them and enables it. Answers with the new group.
+      description: Creates a group with the failed members and the task of an ended group, retries the members, and enables the new group. Returns the new group.
       operationId: RetryCompletionGroup
       requestBody:
         content:
@@ -334,7 +334,7 @@ paths:
         - CompletionService
   /godwit.v1.GroupService/CreateGroup:
     post:
-      description: 'Idempotent by name: the same settings answer with the group as it is, others with id.conflict.'
+      description: 'Creates a group. Idempotent by name: the same settings return the existing group, and different settings fail with id.conflict.'
       operationId: CreateGroup
       requestBody:
         content:
@@ -355,7 +355,7 @@ paths:
         - GroupService
   /godwit.v1.GroupService/DeleteGroup:
     post:
-      description: Refused with state.conflict while a member has not ended.
+      description: Fails with state.conflict if a member has not ended.
       operationId: DeleteGroup
       requestBody:
         content:
@@ -437,7 +437,7 @@ paths:
         - GroupService
   /godwit.v1.GroupService/PauseGroup:
     post:
-      description: Lets no member run; those that run stop and keep their bytes.
+      description: Keeps all members from running. Running members stop and keep their bytes.
       operationId: PauseGroup
       requestBody:
         content:
@@ -478,7 +478,7 @@ paths:
         - GroupService
   /godwit.v1.GroupService/UpdateGroup:
     post:
-      description: Changes what is present.
+      description: Changes the fields that are set in the request.
       operationId: UpdateGroup
       requestBody:
         content:
@@ -602,7 +602,7 @@ paths:
         - RemoteService
   /godwit.v1.RemoteService/UpdateRemote:
     post:
-      description: A new secret reaches running transfers on all nodes. A change of the server, the host key or the CA certificates needs the secret again.
+      description: A new secret reaches running transfers on all nodes. A request that changes the server, the host key or the CA certificates must include the secret again.
       operationId: UpdateRemote
       requestBody:
         content:
@@ -665,7 +665,7 @@ paths:
         - SyncService
   /godwit.v1.SyncService/CreateSync:
     post:
-      description: 'Creates a sync. Idempotent by name: a sync with the same settings is returned as it is, and other settings are id.conflict. A webhook without a secret gets one, which is in the response.'
+      description: 'Creates a sync. Idempotent by name: the same settings return the existing sync, and different settings fail with id.conflict. If the webhook has no secret, the response contains a generated secret.'
       operationId: CreateSync
       requestBody:
         content:
@@ -707,7 +707,7 @@ paths:
         - SyncService
   /godwit.v1.SyncService/ExplainSync:
     post:
-      description: Says what a sync is doing or waiting for.
+      description: Reports what a sync is doing or waiting for.
       operationId: ExplainSync
       requestBody:
         content:
@@ -892,7 +892,7 @@ paths:
         - SyncService
   /godwit.v1.TaskService/CancelTask:
     post:
-      description: 'Gives a task up: it is DEAD_LETTER, with the error task.canceled. One that has ended stays as it is.'
+      description: Abandons a task, which becomes DEAD_LETTER with the error task.canceled. Has no effect on a task that has ended.
       operationId: CancelTask
       requestBody:
         content:
@@ -913,7 +913,7 @@ paths:
         - TaskService
   /godwit.v1.TaskService/DeleteTask:
     post:
-      description: Refused with state.conflict while the task has not ended.
+      description: Fails with state.conflict if the task has not ended.
       operationId: DeleteTask
       requestBody:
         content:
@@ -974,7 +974,7 @@ paths:
         - TaskService
   /godwit.v1.TaskService/RedeliverTask:
     post:
-      description: Delivers a task that was given up, or has succeeded, once more, under the same id.
+      description: Delivers an abandoned or successful task again, under the same id.
       operationId: RedeliverTask
       requestBody:
         content:
@@ -995,7 +995,7 @@ paths:
         - TaskService
   /godwit.v1.TaskService/UpdateTask:
     post:
-      description: Changes the webhook that a task calls, and begins anew with its attempts, the first of them now.
+      description: Changes the webhook that a task calls, and restarts its attempts. The first attempt is made immediately.
       operationId: UpdateTask
       requestBody:
         content:
@@ -1016,7 +1016,7 @@ paths:
         - TaskService
   /godwit.v1.TeamService/CreateBinding:
     post:
-      description: Creates a binding in the namespace of the call, or returns the equal binding that exists.
+      description: Creates a binding in the namespace of the call, or returns an existing identical binding.
       operationId: CreateBinding
       requestBody:
         content:
@@ -1265,7 +1265,7 @@ paths:
         - TeamService
   /godwit.v1.TransferService/AcknowledgeTransfer:
     post:
-      description: Says that the end of a transfer was noticed; of one that has not ended, refused with state.conflict.
+      description: Records that the caller has seen the end of a transfer. Fails with state.conflict if the transfer has not ended.
       operationId: AcknowledgeTransfer
       requestBody:
         content:
@@ -1286,7 +1286,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/BulkTransfers:
     post:
-      description: Does one of these things to many transfers, and answers when it is done. A caller that goes away ends it; the same call goes on with what is left.
+      description: Applies one action to many transfers, and responds when it is done. The work stops if the caller disconnects; repeating the call processes the remaining transfers.
       operationId: BulkTransfers
       requestBody:
         content:
@@ -1327,7 +1327,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/CreateTransfer:
     post:
-      description: 'Idempotent by transfer.id: the same spec answers with the transfer as it is, another one with id.conflict. After the retention it answers with a completed transfer if the result is still there.'
+      description: 'Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and a different spec fails with id.conflict. After the retention period, it returns a completed transfer if the result still exists.'
       operationId: CreateTransfer
       requestBody:
         content:
@@ -1348,7 +1348,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/CreateTransfers:
     post:
-      description: Does the same for many, each for itself, much faster than one by one.
+      description: Creates many transfers, each independently of the others. It is much faster than calling CreateTransfer for each.
       operationId: CreateTransfers
       requestBody:
         content:
@@ -1369,7 +1369,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/DeleteTransfer:
     post:
-      description: Removes a transfer that has ended, with the bytes that a failed one keeps; never its result.
+      description: Removes an ended transfer, and the partial data of a failed transfer. It never removes the result.
       operationId: DeleteTransfer
       requestBody:
         content:
@@ -1390,7 +1390,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/ExplainTransfer:
     post:
-      description: Says in words why a transfer does not run, or what limits it.
+      description: Explains why a transfer is not running, or what limits it.
       operationId: ExplainTransfer
       requestBody:
         content:
@@ -1411,7 +1411,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/FindResult:
     post:
-      description: Tells whether the destination of a download already holds what its source has now, so that nothing needs to be downloaded.
+      description: Reports whether the destination of a download already holds the current content of the source, so that nothing needs to be downloaded.
       operationId: FindResult
       requestBody:
         content:
@@ -1432,7 +1432,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/GetSummary:
     post:
-      description: Costs the same however many transfers there are.
+      description: Returns counts and rates. The cost does not depend on the number of transfers.
       operationId: GetSummary
       requestBody:
         content:
@@ -1473,7 +1473,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/InspectSource:
     post:
-      description: Asks the source of a download for what it is, and makes no transfer.
+      description: Describes the source of a download without creating a transfer.
       operationId: InspectSource
       requestBody:
         content:
@@ -1494,7 +1494,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/LinkContent:
     post:
-      description: Signs a URL under which the content of a download is read without a token.
+      description: Returns a signed URL at which the content of a download can be read without a token.
       operationId: LinkContent
       requestBody:
         content:
@@ -1555,7 +1555,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/ReadTransfer:
     post:
-      description: Streams the result from an offset; of an upload, the body of the server's answer.
+      description: Streams the result from an offset. For an upload, the result is the body of the server's response.
       operationId: ReadTransfer
       requestBody:
         content:
@@ -1596,7 +1596,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/RetryTransfer:
     post:
-      description: Runs a failed transfer again with the bytes it has.
+      description: Runs a failed transfer again, keeping its bytes.
       operationId: RetryTransfer
       requestBody:
         content:
@@ -1617,7 +1617,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/SpoolSource:
     post:
-      description: Takes the content of an upload that is to be created, and keeps it until the transfer that names it is deleted.
+      description: Receives the content for a later upload, and keeps it until the transfer that names it is deleted.
       operationId: SpoolSource
       requestBody:
         content:
@@ -1658,7 +1658,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/UpdateTransfer:
     post:
-      description: Changes source, headers, network, priority, cost policy, rate limit or start; absent fields stay.
+      description: Changes source, headers, network, priority, cost policy, rate limit or start time. Absent fields stay unchanged.
       operationId: UpdateTransfer
       requestBody:
         content:
@@ -1679,7 +1679,7 @@ paths:
         - TransferService
   /godwit.v1.TransferService/WatchTransfers:
     post:
-      description: Sends each transfer as it is, then again whenever it changes; ends when all transfers named are terminal. A slow reader gets fewer, never stale ones.
+      description: Streams the current state of each transfer, and a new state after each change. Ends when all named transfers are terminal. A slow reader receives fewer states, but never stale states.
       operationId: WatchTransfers
       requestBody:
         content:
@@ -1700,7 +1700,7 @@ paths:
         - TransferService
   /godwit.v1.WarmService/CreateWarmSet:
     post:
-      description: 'Idempotent by name: with the same settings it answers with the set as it is, with others with id.conflict.'
+      description: 'Creates a warm set. Idempotent by name: the same settings return the existing set, and different settings fail with id.conflict.'
       operationId: CreateWarmSet
       requestBody:
         content:
@@ -1721,7 +1721,7 @@ paths:
         - WarmService
   /godwit.v1.WarmService/DeleteWarmSet:
     post:
-      description: Forgets a set and cancels what it is downloading. What it has downloaded stays.
+      description: Removes a set and cancels its unfinished downloads. Downloaded files are kept.
       operationId: DeleteWarmSet
       requestBody:
         content:
@@ -1782,7 +1782,7 @@ paths:
         - WarmService
   /godwit.v1.WarmService/RunWarmSet:
     post:
-      description: Begins a run now, unless one is under way.
+      description: Starts a run, unless one is in progress.
       operationId: RunWarmSet
       requestBody:
         content:
@@ -1903,17 +1903,17 @@ paths:
       description: Calls ListEntries.
       operationId: fetchEntries
       parameters:
-        - description: Short for a place that has only a URL.
+        - description: Shorthand for a place that has only a URL.
           in: query
           name: url
           schema:
             type: string
-        - description: Lists the files of all folders below, and no folders.
+        - description: Lists the files in all subfolders too, and omits the folders themselves.
           in: query
           name: recursive
           schema:
             type: boolean
-        - description: Leaves out all paths up to and including this path.
+        - description: Omits all paths up to and including this path.
           in: query
           name: after
           schema:
@@ -2285,37 +2285,37 @@ paths:
           name: completionGroup
           schema:
             type: string
-        - description: Leaves out those that are acknowledged.
+        - description: Omits acknowledged transfers.
           in: query
           name: unacknowledged
           schema:
             type: boolean
-        - description: Only downloads to this place.
+        - description: Only downloads to this destination.
           in: query
           name: destination
           schema:
             type: string
-        - description: The latest comes first, not the oldest.
+        - description: Lists the newest transfer first instead of the oldest.
           in: query
           name: newestFirst
           schema:
             type: boolean
-        - description: create_time, finish_time, size or id, each also with " desc" behind it for the reverse; create_time when empty. What has not ended, or has no known size, counts as the least.
+        - description: create_time (the default), finish_time, size or id. Append " desc" to reverse the order. A missing finish time or an unknown size sorts as the smallest value.
           in: query
           name: orderBy
           schema:
             type: string
-        - description: Only those with this text, in any case, in their id, or in the URL of one of their ends without its query.
+        - description: Only transfers whose id, source URL or destination URL contains this text. Case and URL queries are ignored.
           in: query
           name: search
           schema:
             type: string
-        - description: Only those that wait for somebody, see Summary.
+        - description: Only transfers that need attention; see Summary.
           in: query
           name: needsAttention
           schema:
             type: boolean
-        - description: Only those that do for an error of this code.
+        - description: Only transfers that need attention because of an error with this code.
           in: query
           name: attentionCode
           schema:
@@ -2530,15 +2530,15 @@ components:
       properties:
         error:
           $ref: '#/components/schemas/Error'
-          description: Absent when the answer was taken.
+          description: Absent if the response was accepted.
         node:
           type: string
         offset:
-          description: Where it asked the content to begin, in bytes.
+          description: The offset of the first requested byte.
           format: int64
           type: string
         statusCode:
-          description: 0 when there was no answer.
+          description: 0 if there was no response.
           format: int32
           type: integer
         time:
@@ -2591,24 +2591,24 @@ components:
             - DELETE
           type: string
         dryRun:
-          description: Changes nothing and says what would be changed.
+          description: Changes nothing, and reports what would be changed.
           type: boolean
         filter:
           $ref: '#/components/schemas/ListTransfersRequest'
-          description: 'Which ones: the filters of a list; {} is all. Those that the action does not fit, such as ended ones for CANCEL, and those created later than this call, stay as they are.'
+          description: Selects transfers as for a list; {} selects all. Transfers to which the action does not apply, such as ended transfers for CANCEL, stay unchanged. So do transfers created after this call.
         ids:
-          description: In place of a filter, at most 10000.
+          description: At most 10000 ids, as an alternative to filter.
           items:
             type: string
           type: array
         reason:
-          description: Of a cancel.
+          description: The reason, for CANCEL.
           type: string
       type: object
     BulkTransfersResponse:
       properties:
         changed:
-          description: How many it was done to.
+          description: The number of transfers that were changed.
           format: int32
           type: integer
         ids:
@@ -2616,25 +2616,25 @@ components:
             type: string
           type: array
         matched:
-          description: How many the action fits, and the first 1000 of them.
+          description: The number of transfers to which the action applies, and the first 1000 of them.
           format: int32
           type: integer
         refused:
           additionalProperties:
             $ref: '#/components/schemas/Error'
-          description: Why it was not done to others, by id; the first 100 of them.
+          description: The errors of the first 100 transfers for which the action was refused, by id.
           type: object
       type: object
       x-go-name: BulkTransfersAnswer
     Caller:
-      description: Caller describes who makes a call.
+      description: Caller describes the identity of a caller.
       properties:
         expireTime:
           description: Absent if the credential does not expire.
           format: date-time
           type: string
         methods:
-          description: The methods that the caller may call in the namespace, such as "TransferService/GetTransfer". BulkTransfers allows an action to those who may call the method for a single transfer.
+          description: The methods that the caller may call in the namespace, such as "TransferService/GetTransfer". BulkTransfers allows an action if the caller may call the corresponding method for a single transfer.
           items:
             type: string
           type: array
@@ -2686,24 +2686,24 @@ components:
           description: Lower-case hex.
           type: string
         sha384:
-          description: 'Set Transfer.digest to "sha384" with it: a server that does not know this field then refuses the request instead of leaving the content unchecked.'
+          description: With this field, also set Transfer.digest to "sha384". A server that does not know this field then refuses the request instead of leaving the content unchecked.
           type: string
         sha512:
-          description: Lower-case hex; what was declared, compared with the content. One of these is declared at most.
+          description: Declared checksums in lower-case hex, which are compared with the content. At most one of these may be declared.
           type: string
       type: object
     CompletionGroup:
       description: CompletionGroup is a set of transfers with a task that runs once, when all of them have ended.
       properties:
         autoEnableAfter:
-          description: Enables the group so long after its creation, if nobody did. Seconds followed by s, such as 3600s.
+          description: Enables the group automatically this long after its creation, unless it is already enabled. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         createTime:
           format: date-time
           type: string
         deadline:
-          description: When the group is enabled and this has passed, members that have not ended are canceled.
+          description: Members that have not ended are canceled once this time has passed and the group is enabled.
           format: date-time
           type: string
         enableTime:
@@ -2715,19 +2715,19 @@ components:
           type: boolean
         error:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: why it is FAILED.'
+          description: 'Output only: why the group is FAILED.'
           readOnly: true
         etag:
           description: Changes with every change of the record.
           type: string
         exec:
-          description: The name of a command that the nodes' configuration has.
+          description: The name of a command in the nodes' configuration.
           type: string
         finishTime:
           format: date-time
           type: string
         id:
-          description: 1 to 128 of [A-Za-z0-9_-], beginning with a letter or digit. Made by the server when empty.
+          description: 1 to 128 of [A-Za-z0-9_-], beginning with a letter or digit. Generated by the server when empty.
           type: string
         labels:
           additionalProperties:
@@ -2738,30 +2738,30 @@ components:
           description: Output only.
           readOnly: true
         notifications:
-          description: Told once, when the group has fired or failed.
+          description: Sent once, when the group has fired or failed.
           items:
             $ref: '#/components/schemas/Notification'
           type: array
         parent:
-          description: 'Output only: the group whose failed members this one retries.'
+          description: 'Output only: the group whose failed members this group retries.'
           readOnly: true
           type: string
         policy:
-          description: 'ALL_FINISHED when unspecified. ALL_FINISHED: Fires when all members have ended, however they did. ALL_SUCCEEDED: Fires when all members have ended, if all completed. QUORUM: Fires as soon as quorum members have completed.'
+          description: 'ALL_FINISHED when unspecified. ALL_FINISHED: Fires when all members have ended, with any outcome. ALL_SUCCEEDED: Fires when all members have completed successfully. QUORUM: Fires as soon as the number of completed members reaches quorum.'
           enum:
             - ALL_FINISHED
             - ALL_SUCCEEDED
             - QUORUM
           type: string
         quorum:
-          description: For QUORUM.
+          description: The number of members that must complete, for the policy QUORUM.
           format: int32
           type: integer
         startOnEnable:
-          description: Enabling starts members that are IDLE; true when absent.
+          description: Whether enabling the group starts its IDLE members; true when absent.
           type: boolean
         status:
-          description: 'Output only. OPEN: Takes members; never fires. ENABLED: Takes no more members; waits for them to end. TRIGGERED: Has decided that its task runs. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was given up.'
+          description: 'Output only. OPEN: Accepts members; never fires. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
           enum:
             - OPEN
             - ENABLED
@@ -2779,7 +2779,7 @@ components:
           readOnly: true
         webhook:
           $ref: '#/components/schemas/Webhook'
-          description: The task, at most one of the three; without one the group only waits.
+          description: 'The task: at most one of webhook, exec and submit. A group without a task only waits for its members.'
       type: object
     CompletionMembers:
       properties:
@@ -2817,7 +2817,7 @@ components:
       additionalProperties: false
       properties:
         again:
-          description: Makes a new group in place of one with this id that has ended. Refused with state.conflict while that is enabled and has not. A webhook of the same URL keeps its secret unless another is given.
+          description: Replaces an ended group of this id with a new group. Fails with state.conflict if the existing group is enabled and has not ended. A webhook with the same URL keeps its secret unless a new secret is given.
           type: boolean
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
@@ -2844,7 +2844,7 @@ components:
       additionalProperties: false
       properties:
         replace:
-          description: Gives an existing sync the new settings, and cancels a run with other settings. The index stays.
+          description: Applies the new settings to an existing sync, and cancels a run that has different settings. The index is kept.
           type: boolean
         run:
           description: Also starts a run, or resumes the run that has not ended.
@@ -2868,16 +2868,16 @@ components:
       additionalProperties: false
       properties:
         replace:
-          description: A download of this id that has not completed takes over what is asked for now, while it does not run, and goes on with the bytes it has if the content is the same. An upload does so if it sends the same content in the same way. The transfer is not started or resumed by that.
+          description: Applies the new settings to an existing download with this id that is neither running nor completed. The download keeps its bytes if the content is the same. An upload is replaced only if it sends the same content in the same way. Replacing does not start or resume the transfer.
           type: boolean
         start:
-          description: False leaves it IDLE; true when absent.
+          description: Whether to start the transfer; false leaves it IDLE. True when absent.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
       type: object
     CreateTransferResult:
-      description: CreateTransferResult has the transfer, or why there is none.
+      description: CreateTransferResult has the transfer, or the error that prevented its creation.
       properties:
         error:
           $ref: '#/components/schemas/Error'
@@ -2888,10 +2888,10 @@ components:
       additionalProperties: false
       properties:
         newDestinations:
-          description: Refuses, with dest.busy, downloads to a place that another transfer writes to, or has written to.
+          description: Refuses a download with dest.busy if another transfer writes, or has written, to its destination.
           type: boolean
         start:
-          description: False leaves them IDLE; true when absent.
+          description: Whether to start the transfers; false leaves them IDLE. True when absent.
           type: boolean
         transfers:
           description: At most 1000.
@@ -2902,7 +2902,7 @@ components:
     CreateTransfersResponse:
       properties:
         results:
-          description: What became of each, in the order of the request.
+          description: The result for each transfer, in the order of the request.
           items:
             $ref: '#/components/schemas/CreateTransferResult'
           type: array
@@ -2912,7 +2912,7 @@ components:
       additionalProperties: false
       properties:
         replace:
-          description: Gives a set that exists the new settings. Items keep their versions.
+          description: Applies the new settings to an existing set. Items keep their versions.
           type: boolean
         warmSet:
           $ref: '#/components/schemas/WarmSet'
@@ -3075,7 +3075,7 @@ components:
     Error:
       properties:
         code:
-          description: 'Stable, dotted: see docs/errors.md.'
+          description: A stable, dotted name; see docs/errors.md.
           type: string
         field:
           description: The request field concerned, for validation errors.
@@ -3114,7 +3114,7 @@ components:
     ExplainTransferResponse:
       properties:
         reasons:
-          description: One sentence each, the binding constraint first.
+          description: One sentence each, the decisive reason first.
           items:
             type: string
           type: array
@@ -3165,18 +3165,18 @@ components:
       description: Form is a multipart body.
       properties:
         boundary:
-          description: 'Made when empty: 1 to 70 characters that occur in no part.'
+          description: 1 to 70 characters that occur in no part. Generated when empty.
           type: string
         parts:
           items:
             $ref: '#/components/schemas/FormPart'
           type: array
         subtype:
-          description: form-data when empty, related or mixed.
+          description: form-data (the default), related or mixed.
           type: string
       type: object
     FormPart:
-      description: FormPart is a text, or what lies at a source.
+      description: 'FormPart is one part of a form: either a text or the content of a source.'
       properties:
         fileName:
           type: string
@@ -3193,7 +3193,7 @@ components:
           $ref: '#/components/schemas/Endpoint'
           description: file:///abs/path or s3://bucket/key, in place of text.
         sourceTime:
-          description: 'Output only: when the source was last written to, as it was noted when the transfer was created.'
+          description: 'Output only: the modification time of the source when the transfer was created.'
           format: date-time
           readOnly: true
           type: string
@@ -3263,10 +3263,10 @@ components:
           type: string
       type: object
     Group:
-      description: 'Group is a queue of transfers: it decides in which order they run and how many of them at a time.'
+      description: Group is a queue of transfers. It determines their order and how many of them run at a time.
       properties:
         behavior:
-          description: 'PARALLEL when unspecified. PARALLEL: As many at a time as limit says. SERIALIZED: One after another.'
+          description: 'PARALLEL when unspecified. PARALLEL: Up to limit members run at a time. SERIALIZED: Members run one after another.'
           enum:
             - PARALLEL
             - SERIALIZED
@@ -3275,32 +3275,32 @@ components:
           format: date-time
           type: string
         etag:
-          description: Changes with every change of the record; give it to update conditionally.
+          description: Changes with every change of the record. Pass it to UpdateGroup for a conditional update.
           type: string
         labels:
           additionalProperties:
             type: string
           type: object
         limit:
-          description: How many run at a time; 0 is no limit. Always 1 when serialized.
+          description: How many members run at a time; 0 is no limit. Always 1 when serialized.
           format: int32
           type: integer
         members:
           $ref: '#/components/schemas/GroupMembers'
-          description: 'Output only: those that have not ended.'
+          description: 'Output only: the members that have not ended.'
           readOnly: true
         name:
           description: 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
           type: string
         paused:
-          description: 'Output only: no member runs.'
+          description: 'Output only: the group is paused, so no member runs.'
           readOnly: true
           type: boolean
         strictOrder:
-          description: 'A member that is paused, or waits to try again, keeps its turn: nothing overtakes it.'
+          description: A member that is paused or waiting for a retry keeps its turn, so no other member overtakes it.
           type: boolean
         timetable:
-          description: 'When members run, by the clocks of the nodes: "22:00,off 06:00,0" is from 22:00 to 6:00. Always when empty.'
+          description: The times of day at which members run, by the clocks of the nodes. For example, "22:00,off 06:00,0" means from 22:00 to 6:00. When empty, members run at any time.
           type: string
         updateTime:
           format: date-time
@@ -3309,7 +3309,7 @@ components:
     GroupMembers:
       properties:
         order:
-          description: Ids in the order in which they run, at most 1000; not in lists.
+          description: The ids of at most 1000 members, in the order in which they run. Absent in lists.
           items:
             type: string
           type: array
@@ -3337,17 +3337,17 @@ components:
       additionalProperties: false
       properties:
         etag:
-          description: 'What is there already, as an earlier answer named it: the entity tag, and the date of the last modification.'
+          description: The entity tag and the modification date of the version that the caller already has, from an earlier response.
           type: string
         lastModified:
           type: string
         readBytes:
-          description: How much of the content to answer with, at most 4 MiB; none when 0.
+          description: How many bytes of the content to return, at most 4 MiB; none when 0.
           format: int64
           type: string
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: Says how to ask; it needs no destination.
+          description: Specifies the request to the source. No destination is needed.
       type: object
     InspectSourceResponse:
       properties:
@@ -3357,7 +3357,7 @@ components:
         etag:
           type: string
         fileName:
-          description: What the server calls the file, made safe; empty when it does not say.
+          description: The file name that the server suggests, sanitized; empty if the server suggests none.
           type: string
         lastModified:
           type: string
@@ -3368,7 +3368,7 @@ components:
           format: int64
           type: string
         unchanged:
-          description: The source still has what is there already.
+          description: The source still has the version that the caller has.
           type: boolean
       type: object
       x-go-name: InspectSourceAnswer
@@ -3382,23 +3382,23 @@ components:
           description: free, metered or expensive.
           type: string
         downRate:
-          description: Bytes a second now; 0 while it is closed, absent without a limit.
+          description: The current limit in bytes per second; 0 while the link is closed, absent without a limit.
           format: int64
           type: string
         hosts:
-          description: What it is for; everything that no other link names when empty.
+          description: The hosts that are reached over this link. When empty, all hosts that no other link names.
           items:
             type: string
           type: array
         name:
           type: string
         openings:
-          description: When somebody has opened it, the last first.
+          description: The periods for which users opened the link, newest first.
           items:
             $ref: '#/components/schemas/LinkOpening'
           type: array
         price:
-          description: What 1 GB costs, 0 if nobody has said.
+          description: The price of 1 GB; 0 if none is configured.
           format: double
           type: number
         upRate:
@@ -3417,7 +3417,7 @@ components:
           format: date-time
           type: string
         usedBytes:
-          description: Used since start_time, what nodes have taken and not used yet included.
+          description: The bytes used since start_time, including bytes that nodes have reserved but not used yet.
           format: int64
           type: string
       type: object
@@ -3437,14 +3437,14 @@ components:
           format: date-time
           type: string
         path:
-          description: Path and query, to be put behind the URL of any server of the cluster.
+          description: The path and query, to be appended to the URL of any server of the cluster.
           type: string
       type: object
       x-go-name: LinkContentAnswer
     LinkOpening:
       properties:
         by:
-          description: Who asked for it.
+          description: Who requested the opening.
           type: string
         endTime:
           format: date-time
@@ -3476,7 +3476,7 @@ components:
           type: string
         statuses:
           items:
-            description: 'OPEN: Takes members; never fires. ENABLED: Takes no more members; waits for them to end. TRIGGERED: Has decided that its task runs. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was given up.'
+            description: 'OPEN: Accepts members; never fires. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
             enum:
               - OPEN
               - ENABLED
@@ -3489,7 +3489,7 @@ components:
     ListCompletionGroupsResponse:
       properties:
         completionGroups:
-          description: By id.
+          description: Ordered by id.
           items:
             $ref: '#/components/schemas/CompletionGroup'
           type: array
@@ -3501,19 +3501,19 @@ components:
       additionalProperties: false
       properties:
         after:
-          description: Leaves out all paths up to and including this path.
+          description: Omits all paths up to and including this path.
           type: string
         place:
           $ref: '#/components/schemas/Endpoint'
           description: The folder or file, with the login and network settings for its server.
         recursive:
-          description: Lists the files of all folders below, and no folders.
+          description: Lists the files in all subfolders too, and omits the folders themselves.
           type: boolean
         sortFirst:
           description: Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
           type: boolean
         url:
-          description: Short for a place that has only a URL.
+          description: Shorthand for a place that has only a URL.
           type: string
       type: object
     ListEntriesResponse:
@@ -3537,7 +3537,7 @@ components:
     ListGroupsResponse:
       properties:
         groups:
-          description: By name.
+          description: Ordered by name.
           items:
             $ref: '#/components/schemas/Group'
           type: array
@@ -3608,7 +3608,7 @@ components:
         outcomes:
           description: Only entries with these outcomes; all when empty.
           items:
-            description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source was listed and then missing.'
+            description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source file was listed but then disappeared.'
             enum:
               - NEW
               - CHANGED
@@ -3645,7 +3645,7 @@ components:
         nextPageToken:
           type: string
         syncs:
-          description: By name.
+          description: Ordered by name.
           items:
             $ref: '#/components/schemas/Sync'
           type: array
@@ -3662,7 +3662,7 @@ components:
           type: string
         statuses:
           items:
-            description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Given up; deliver it again by hand.'
+            description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
             enum:
               - PENDING
               - RUNNING
@@ -3676,7 +3676,7 @@ components:
         nextPageToken:
           type: string
         tasks:
-          description: By id.
+          description: Ordered by id.
           items:
             $ref: '#/components/schemas/Task'
           type: array
@@ -3698,16 +3698,16 @@ components:
       additionalProperties: false
       properties:
         attentionCode:
-          description: Only those that do for an error of this code.
+          description: Only transfers that need attention because of an error with this code.
           type: string
         completionGroup:
           type: string
         destination:
-          description: Only downloads to this place.
+          description: Only downloads to this destination.
           type: string
         destinationS3:
           $ref: '#/components/schemas/S3Settings'
-          description: 'The S3 server of destination, if it is not that of the node: its endpoint or profile.'
+          description: The endpoint or profile of the S3 server of destination, if that is not the node's S3 server.
         direction:
           enum:
             - DOWNLOAD
@@ -3720,13 +3720,13 @@ components:
             type: string
           type: object
         needsAttention:
-          description: Only those that wait for somebody, see Summary.
+          description: Only transfers that need attention; see Summary.
           type: boolean
         newestFirst:
-          description: The latest comes first, not the oldest.
+          description: Lists the newest transfer first instead of the oldest.
           type: boolean
         orderBy:
-          description: create_time, finish_time, size or id, each also with " desc" behind it for the reverse; create_time when empty. What has not ended, or has no known size, counts as the least.
+          description: create_time (the default), finish_time, size or id. Append " desc" to reverse the order. A missing finish time or an unknown size sorts as the smallest value.
           type: string
         pageSize:
           description: At most 1000; 100 when 0.
@@ -3735,12 +3735,12 @@ components:
         pageToken:
           type: string
         search:
-          description: Only those with this text, in any case, in their id, or in the URL of one of their ends without its query.
+          description: Only transfers whose id, source URL or destination URL contains this text. Case and URL queries are ignored.
           type: string
         statuses:
           description: Filters; all must match.
           items:
-            description: 'IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next try. PAUSED: Has pause reasons; keeps its bytes.'
+            description: 'IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Has pause reasons; keeps its bytes.'
             enum:
               - IDLE
               - QUEUED
@@ -3752,7 +3752,7 @@ components:
             type: string
           type: array
         unacknowledged:
-          description: Leaves out those that are acknowledged.
+          description: Omits acknowledged transfers.
           type: boolean
       type: object
     ListTransfersResponse:
@@ -3781,7 +3781,7 @@ components:
         nextPageToken:
           type: string
         warmSets:
-          description: By name.
+          description: Ordered by name.
           items:
             $ref: '#/components/schemas/WarmSet'
           type: array
@@ -3796,10 +3796,10 @@ components:
         name:
           type: string
         other:
-          description: For BEFORE and AFTER.
+          description: The member that BEFORE and AFTER refer to.
           type: string
         where:
-          description: 'BEFORE: Before or after the other one. PLAY_FROM_HERE: Makes it the current one: it and all that follow it run before those that preceded it, and what runs now gives its turn back.'
+          description: 'BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Makes the member the current one. It and all members after it run before the members that preceded it, and running members give up their turns.'
           enum:
             - FIRST
             - LAST
@@ -3837,7 +3837,7 @@ components:
           description: 1 to 63 of [a-z0-9-], beginning with a letter or digit.
           type: string
         roots:
-          description: Absolute paths of the namespace's folders. They lie within the file roots of the nodes and do not overlap those of another namespace. Not for "default".
+          description: Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do not overlap the folders of another namespace. Not for "default".
           items:
             type: string
           type: array
@@ -3847,39 +3847,39 @@ components:
           type: integer
       type: object
     Network:
-      description: Network says how the server is reached.
+      description: Network specifies how the server is reached.
       properties:
         caCertificates:
           description: PEM certificates that are trusted besides those of the node's system.
           type: string
         clientCertificate:
-          description: In PEM, for a server that asks for a certificate. A key alone is for an SFTP server; it has no passphrase, and a line with its SSH certificate may follow.
+          description: The client certificate and key in PEM, for a server that requests a certificate. A key without a certificate is used for an SFTP server. That key must have no passphrase, and may be followed by a line with its SSH certificate.
           type: string
         clientKey:
           type: string
         firstByteTimeout:
-          description: How long the first byte of an answer may take, 15 minutes by default. Seconds followed by s, such as 3600s.
+          description: How long to wait for the first byte of a response; 15 minutes by default. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         ftpProxy:
-          description: As http_proxy, for ftp:// and ftps:// URLs, and for sftp:// URLs.
+          description: Like http_proxy, for ftp:// and ftps:// URLs and for sftp:// URLs respectively.
           type: string
         hostKey:
-          description: SHA-256 fingerprint of an SFTP server's host key, SHA256:… as ssh writes it; several are separated by commas. Without it the node must know the key.
+          description: The SHA-256 fingerprint of an SFTP server's host key, in the form SHA256:… that ssh prints. Separate several fingerprints with commas. When empty, the node must already know the key.
           type: string
         httpProxy:
-          description: In place of proxy, for URLs of these schemes, but never for the node's own machine. URLs without a proxy here use that of the node's configuration.
+          description: Proxies that take precedence over proxy for URLs of their schemes. They are never used for the node's own machine. URLs without a proxy in this message use the proxy of the node's configuration.
           type: string
         httpsProxy:
           type: string
         insecureTls:
-          description: 'Accepts any certificate of the server, but not of a proxy: whoever is in between can read and change everything.'
+          description: Accepts any certificate of the server, but not of a proxy. Anyone on the network path can then read and change the traffic.
           type: boolean
         noProxy:
           description: Hosts, domains and networks that are reached directly, separated by commas; "*" is all.
           type: string
         proxy:
-          description: http://, https:// or socks5://, with user name and password if the proxy wants them; for every host that no_proxy does not name.
+          description: 'The proxy for every host that no_proxy does not name: an http://, https:// or socks5:// URL, with user name and password if the proxy requires them.'
           type: string
         proxyInsecure:
           description: Accepts any certificate of an https:// proxy that this message names. The proxy of the node's configuration is always verified.
@@ -3891,16 +3891,16 @@ components:
           type: string
       type: object
     Node:
-      description: Node is one member of the cluster, as the node that answers sees it.
+      description: Node is one member of the cluster, as the responding node sees it.
       properties:
         apiAddr:
-          description: Addresses are host:port, as other nodes reach them.
+          description: The addresses (host:port) at which other nodes reach the node.
           type: string
         cordoned:
-          description: True while it is given nothing new; absent otherwise.
+          description: True while the node receives no new work; absent otherwise.
           type: boolean
         epoch:
-          description: Counts the lives of its process.
+          description: How many times the node's process has started.
           format: int64
           type: string
         gossipAddr:
@@ -3913,11 +3913,11 @@ components:
         remoteAddr:
           type: string
         shards:
-          description: How many shards it owns.
+          description: The number of shards that the node owns.
           format: int32
           type: integer
         state:
-          description: 'DRAINING: Serves, and gives away what it has; not ready until it is uncordoned. SUSPECT: Does not answer; what it has stays its own for now.'
+          description: 'DRAINING: Serves requests and hands its work to other nodes. It is not ready until it is uncordoned. SUSPECT: Does not respond, but keeps its work for the time being.'
           enum:
             - ALIVE
             - DRAINING
@@ -3944,7 +3944,7 @@ components:
           format: int32
           type: integer
         waitingHigh:
-          description: Those of them with the priority HIGH.
+          description: The waiting transfers with the priority HIGH.
           format: int32
           type: integer
       type: object
@@ -3962,19 +3962,19 @@ components:
       description: Notification is a message about the end of a transfer or of a set.
       properties:
         channel:
-          description: '"log", or the name of a channel that the node''s configuration has.'
+          description: '"log", or the name of a channel in the node''s configuration.'
           type: string
         failure:
-          description: The same, sent when something failed or was canceled.
+          description: Like success, but sent when something failed or was canceled.
           type: string
         success:
-          description: Text with {id}, {status}, {error}, {total}, {completed}, {failed} and {canceled}; sent when everything completed.
+          description: The text that is sent when everything completed. It may contain {id}, {status}, {error}, {total}, {completed}, {failed} and {canceled}.
           type: string
         tag:
           description: Messages with the same tag replace each other.
           type: string
         ttl:
-          description: How long the message is of interest. Seconds followed by s, such as 3600s.
+          description: How long the message stays relevant. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
       type: object
@@ -3982,7 +3982,7 @@ components:
       additionalProperties: false
       properties:
         by:
-          description: Who asks, in at most 1024 bytes.
+          description: The name of the requester, at most 1024 bytes.
           type: string
         duration:
           description: At most 31 days; 0 ends an opening. Seconds followed by s, such as 3600s.
@@ -4017,23 +4017,23 @@ components:
         id:
           type: string
         unattended:
-          description: 'The caller only stops working on it, for the reason SYSTEM_POLICY: another one that works on it resumes it. Changes nothing if a user has paused it.'
+          description: The caller is only ceasing to work on the transfer. The pause has the reason SYSTEM_POLICY, and another caller that works on the transfer resumes it. Has no effect if a user has paused the transfer.
           type: boolean
       type: object
     Presigned:
-      description: Presigned is an S3 multipart upload that somebody else has begun.
+      description: Presigned is an S3 multipart upload that was started outside godwit.
       properties:
         abortUrl:
-          description: Takes AbortMultipartUpload; optional.
+          description: The URL for AbortMultipartUpload; optional.
           type: string
         completeUrl:
-          description: Takes CompleteMultipartUpload.
+          description: The URL for CompleteMultipartUpload.
           type: string
         objectUrl:
-          description: 'Takes HEAD: tells whether the object is there; optional.'
+          description: The URL for a HEAD request that checks whether the object exists; optional.
           type: string
         partUrls:
-          description: URLs for the parts 1, 2, …; without any, the destination's URL is used with the part's number in place of "{part}".
+          description: The URLs for parts 1, 2, …. When empty, the URL of the destination is used, with "{part}" replaced by the part number.
           items:
             type: string
           type: array
@@ -4041,15 +4041,15 @@ components:
     Progress:
       properties:
         bytesDone:
-          description: Durable bytes; may fall when the transfer restarts.
+          description: The durably stored bytes; may decrease when the transfer restarts.
           format: int64
           type: string
         bytesInFlight:
-          description: Bytes stored or on their way into a part right now.
+          description: The bytes that are stored or are currently being written to a part.
           format: int64
           type: string
         bytesOnWire:
-          description: Bytes received in all; never falls.
+          description: The total number of bytes received; never decreases.
           format: int64
           type: string
         bytesTotal:
@@ -4057,20 +4057,20 @@ components:
           format: int64
           type: string
         generation:
-          description: Counts the versions of the content seen.
+          description: The number of versions of the content that were seen.
           format: int32
           type: integer
         ranges:
-          description: What is stored, in order.
+          description: The stored ranges, in order.
           items:
             $ref: '#/components/schemas/Range'
           type: array
         responseBytes:
-          description: 'Of an upload: the length of the answer''s body, absent when unknown.'
+          description: For an upload, the length of the response body; absent when unknown.
           format: int64
           type: string
         restarts:
-          description: How often it began again at byte 0.
+          description: How often the transfer restarted at byte 0.
           format: int32
           type: integer
       type: object
@@ -4106,7 +4106,7 @@ components:
           type: string
       type: object
     Remote:
-      description: Remote is a folder together with the credentials and settings that reach it. Endpoints name a file in the folder as NAME:PATH.
+      description: Remote is a folder together with the credentials and settings for accessing it. Endpoints name a file in the folder as NAME:PATH.
       properties:
         caCertificates:
           description: PEM certificates that are trusted besides those of the node's system.
@@ -4172,7 +4172,7 @@ components:
           description: Without query and userinfo.
           type: string
         bodyBytes:
-          description: 'Of an upload: how much of the answer''s body was kept, in bytes, see ReadTransfer; and that this is not all of it.'
+          description: For an upload, how many bytes of the response body were kept (see ReadTransfer), and whether the body was truncated.
           format: int64
           type: string
         bodyTruncated:
@@ -4182,7 +4182,7 @@ components:
             $ref: '#/components/schemas/Header'
           type: array
         resumable:
-          description: Ranges work and the validator allows to join answers; of an upload, an interrupted one goes on where it was.
+          description: For a download, ranges work and the validator allows joining responses. For an upload, an interrupted attempt resumes where it stopped.
           type: boolean
         statusCode:
           format: int32
@@ -4276,7 +4276,7 @@ components:
           format: int64
           type: string
         url:
-          description: The source of the upload, with upload.spooled.
+          description: The URL to use as the source of the upload, together with upload.spooled.
           type: string
       type: object
       x-go-name: SpoolSourceAnswer
@@ -4287,37 +4287,37 @@ components:
           type: string
       type: object
     SubmitTemplate:
-      description: SubmitTemplate makes one transfer of each completed member.
+      description: SubmitTemplate creates one transfer for each completed member.
       properties:
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: 'Its texts (source, destination, label values, group) may hold {id}, {name}, {destination}, {group} and {task}: id and destination of the member, the last segment of that destination, the completion group and the task. The id of a new transfer follows from task and member.'
+          description: 'The template. Its source, destination, label values and group may contain variables: {id} and {destination} of the member, {name} for the last segment of that destination, {group} for the completion group, and {task} for the task. The id of a new transfer is derived from the task and the member.'
       type: object
     Summary:
-      description: Summary says in numbers what the cluster does.
+      description: Summary has the counts and rates of the cluster.
       properties:
         attentionCodes:
           additionalProperties:
             format: int32
             type: integer
-          description: The same by error code.
+          description: The transfers that need attention, counted by error code.
           type: object
         downloadRate:
-          description: Bytes a second of all downloads and of all uploads, over the last five seconds.
+          description: The total rates of downloads and of uploads in bytes per second, over the last five seconds.
           format: int64
           type: string
         incomplete:
-          description: 'Some transfers are not counted: they are being handed over, or their node does not answer.'
+          description: Some transfers are not counted, because they are being handed over or their node does not respond.
           type: boolean
         needsAttention:
-          description: 'Transfers that do not go on by themselves: failed ones whose end is not acknowledged, and those paused by a recoverable error.'
+          description: 'The number of transfers that do not resume automatically: failed transfers that are not acknowledged, and transfers paused by a recoverable error.'
           format: int32
           type: integer
         transfers:
           additionalProperties:
             format: int32
             type: integer
-          description: How many there are, by status; each status is there.
+          description: The number of transfers by status. Every status is present.
           type: object
         uploadRate:
           format: int64
@@ -4360,14 +4360,14 @@ components:
             - ALL
           type: string
         dryRun:
-          description: Runs only report what they would do. In responses also set for a single dry run.
+          description: Runs only report what they would do. In responses, it is also set for a single dry run.
           type: boolean
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why the run failed as a whole, or why it waits.'
           readOnly: true
         every:
-          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields. Without both, the sync runs only on request. Seconds followed by s, such as 3600s.'
+          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields. If neither is set, the sync runs only on request. Seconds followed by s, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         exec:
@@ -4402,7 +4402,7 @@ components:
             - FOLLOW
           type: string
         maxDelete:
-          description: 'More deletions than this wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty: more than 10 % and more than 100 files.'
+          description: 'The limit above which deletions wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty, approval is needed for more than 10 % and more than 100 files.'
           type: string
         name:
           description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and destination when empty.
@@ -4457,7 +4457,7 @@ components:
           readOnly: true
           type: array
         status:
-          description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          description: 'Output only. IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
             - IDLE
             - RUNNING
@@ -4480,7 +4480,7 @@ components:
           type: string
         template:
           $ref: '#/components/schemas/Transfer'
-          description: 'The two folders as source and destination, and what all files share: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate applies to the whole run.'
+          description: 'The two folders as source and destination, and the settings for all files: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate applies to the whole run.'
         unlistedFolders:
           description: 'Output only: the number of folders that could not be listed.'
           format: int32
@@ -4536,7 +4536,7 @@ components:
           format: date-time
           type: string
         outcome:
-          description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source was listed and then missing.'
+          description: 'REPAIRED: The destination had changed or was missing, and the source had not changed. ADOPTED: The destination already had the content, from another program. SKIPPED: A link, a special file, or a destination that ifExists keeps. VANISHED: The source file was listed but then disappeared.'
           enum:
             - NEW
             - CHANGED
@@ -4560,20 +4560,20 @@ components:
           type: string
       type: object
     SyncFailure:
-      description: SyncFailure sums up the failures with one error code.
+      description: SyncFailure summarizes the failures that have the same error code.
       properties:
         count:
           format: int32
           type: integer
         error:
           $ref: '#/components/schemas/Error'
-          description: The error of the example.
+          description: The error of the example path.
         path:
-          description: An example. The path of a folder ends in a slash.
+          description: One failed path, as an example. The path of a folder ends in a slash.
           type: string
       type: object
     SyncFilter:
-      description: SyncFilter selects files. A path is selected if it matches an include pattern, or there is none, and matches no exclude pattern. A file that is not selected is never deleted.
+      description: SyncFilter selects files. A path is selected if it matches an include pattern and no exclude pattern. Without include patterns, every path is included. A file that is not selected is never deleted.
       properties:
         exclude:
           items:
@@ -4654,7 +4654,7 @@ components:
           format: date-time
           type: string
         status:
-          description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
+          description: 'IDLE: No run has started. NEEDS_APPROVAL: The last run has copied everything, and its deletions wait for ApproveSync. COMPLETED: The destination has all files that the last run selected. INCOMPLETE: Some files have failed, or some folders could not be listed. FAILED: The run has stopped as a whole; see error.'
           enum:
             - IDLE
             - RUNNING
@@ -4667,10 +4667,10 @@ components:
           type: string
       type: object
     Task:
-      description: Task is what runs once when a completion group has fired, until it has succeeded or is given up.
+      description: Task is the action that runs once when a completion group fires. It is retried until it succeeds or is abandoned.
       properties:
         attemptHistory:
-          description: The last ones, oldest first.
+          description: The most recent attempts, oldest first.
           items:
             $ref: '#/components/schemas/TaskAttempt'
           type: array
@@ -4678,21 +4678,21 @@ components:
           format: int32
           type: integer
         completionGroup:
-          description: 'What triggered it: one of the two.'
+          description: 'The trigger of the task: either this field or the next is set.'
           type: string
         createTime:
           format: date-time
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: Why it is DEAD_LETTER, or why the last attempt failed.
+          description: Why the task is DEAD_LETTER, or why the last attempt failed.
         etag:
           type: string
         finishTime:
           format: date-time
           type: string
         id:
-          description: Follows from what triggered it, and is the webhook-id of every delivery.
+          description: Derived from the trigger of the task. It is also the webhook-id of every delivery.
           type: string
         kind:
           enum:
@@ -4702,11 +4702,11 @@ components:
             - NOTIFICATION
           type: string
         nextAttemptTime:
-          description: When a pending one tries again.
+          description: When a pending task makes its next attempt.
           format: date-time
           type: string
         status:
-          description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Given up; deliver it again by hand.'
+          description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
           enum:
             - PENDING
             - RUNNING
@@ -4719,7 +4719,7 @@ components:
             type: string
           type: array
         target:
-          description: 'Where it goes: a URL without query, a command''s name, a channel.'
+          description: 'The recipient: a URL without its query, the name of a command, or a channel.'
           type: string
         transfer:
           type: string
@@ -4732,26 +4732,26 @@ components:
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: Absent when it succeeded.
+          description: Absent if the attempt succeeded.
         exitCode:
-          description: Of a command that ended by itself.
+          description: The exit code of a command that exited on its own.
           format: int32
           type: integer
         node:
           type: string
         output:
-          description: 'The beginning of the answer, or the end of a command''s output: at most 4 KiB.'
+          description: The beginning of the response, or the end of a command's output; at most 4 KiB.
           type: string
         startTime:
           format: date-time
           type: string
         statusCode:
-          description: Of a webhook's answer; 0 when there was none.
+          description: The HTTP status of a webhook's response; 0 if there was no response.
           format: int32
           type: integer
       type: object
     TaskSummary:
-      description: TaskSummary is what a completion group shows of its task.
+      description: TaskSummary summarizes the task of a completion group.
       properties:
         attempts:
           format: int32
@@ -4759,7 +4759,7 @@ components:
         id:
           type: string
         status:
-          description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Given up; deliver it again by hand.'
+          description: 'PENDING: Waits for its first or next attempt. DEAD_LETTER: Abandoned; it can be redelivered manually.'
           enum:
             - PENDING
             - RUNNING
@@ -4780,7 +4780,7 @@ components:
           format: date-time
           type: string
         name:
-          description: 1 to 64 of [A-Za-z0-9._-], beginning with a letter or digit. Unique in its namespace; tokens of the cluster share their names with those of "default".
+          description: 1 to 64 of [A-Za-z0-9._-], beginning with a letter or digit. Unique in its namespace; for uniqueness, tokens of the cluster count as part of "default".
           type: string
         namespace:
           description: Empty for the roles "monitor" and "operator".
@@ -4796,7 +4796,7 @@ components:
       description: Transfer moves one object from a source to a destination.
       properties:
         acknowledgeTime:
-          description: 'Output only: when its end was acknowledged.'
+          description: 'Output only: when the end of the transfer was acknowledged.'
           format: date-time
           readOnly: true
           type: string
@@ -4812,12 +4812,12 @@ components:
           readOnly: true
           type: integer
         attentionDeadline:
-          description: 'Output only: when it fails unless somebody attends to it.'
+          description: 'Output only: when the transfer fails unless a user intervenes.'
           format: date-time
           readOnly: true
           type: string
         attentionTtl:
-          description: How long a transfer paused by a declared status waits for attention before it fails; 7 days when absent. Seconds followed by s, such as 3600s.
+          description: How long a transfer that is paused by a recoverable status waits for attention before it fails; 7 days when absent. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         body:
@@ -4827,26 +4827,26 @@ components:
           writeOnly: true
         bodySource:
           $ref: '#/components/schemas/Endpoint'
-          description: 'The body of the request in place of body: file:///abs/path or s3://bucket/key. It must stay what it was at creation.'
+          description: 'The location of the request body, as an alternative to body: file:///abs/path or s3://bucket/key. The content must not change after the transfer is created.'
         cancelReason:
           type: string
         canceledBy:
-          description: 'Output only: who canceled it and why.'
+          description: 'Output only: who canceled the transfer, and why.'
           readOnly: true
           type: string
         checksums:
           $ref: '#/components/schemas/Checksums'
-          description: Declared by the user where set at creation; computed at the end.
+          description: Checksums that are set at creation are the expected values. Computed checksums are filled in at the end.
         completionGroup:
-          description: The completion group that waits for it; it must exist and not be enabled.
+          description: The completion group that waits for the transfer. The group must exist and must not be enabled.
           type: string
         connections:
-          description: Bounds the connections of this transfer; 0 is automatic.
+          description: The maximum number of connections of this transfer; 0 is automatic.
           format: int32
           type: integer
         continueFrom:
           $ref: '#/components/schemas/Endpoint'
-          description: 'Where another program has left the first bytes of a download: file:///abs/path or s3://bucket/key. They are used if the source has the same last 64 KiB of them. The destination itself is then replaced by the whole content.'
+          description: 'The location of the first bytes of a download, which another program has fetched: file:///abs/path or s3://bucket/key. The bytes are used if their last 64 KiB match the source. If the location is the destination itself, the whole content replaces it.'
         costPolicy:
           enum:
             - DEFAULT
@@ -4863,7 +4863,7 @@ components:
         destination:
           $ref: '#/components/schemas/Endpoint'
         digest:
-          description: '"sha256" asks for that digest to be computed although none is declared.'
+          description: '"sha256" requests that digest even if no checksum is declared.'
           type: string
         direction:
           description: When unspecified, DOWNLOAD if the destination is a file or an S3 object, otherwise UPLOAD.
@@ -4873,31 +4873,31 @@ components:
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: 'Output only: what it waits for, is paused for, or failed with.'
+          description: 'Output only: the error that made the transfer wait, pause or fail.'
           readOnly: true
         etag:
-          description: Changes with every change of the record; give it to update conditionally.
+          description: Changes with every change of the record. Pass it to UpdateTransfer for a conditional update.
           type: string
         expectedSize:
-          description: Declared size in bytes; anything else is refused.
+          description: The expected size in bytes. Content of a different size is refused.
           format: int64
           type: string
         finishTime:
-          description: 'Output only: when it became terminal.'
+          description: 'Output only: when the transfer became terminal.'
           format: date-time
           readOnly: true
           type: string
         group:
-          description: The transfer group whose order and limit it obeys; made when there is none.
+          description: The transfer group whose order and limit apply to the transfer. The group is created if it does not exist.
           type: string
         headers:
-          description: 'Input only: short for the headers of the only end that is on a server.'
+          description: 'Input only: shorthand for the headers of the source or destination, if only one of them is on a server.'
           items:
             $ref: '#/components/schemas/Header'
           type: array
           writeOnly: true
         id:
-          description: 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit. Made by the server when empty.
+          description: 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit. Generated by the server when empty.
           type: string
         ifExists:
           enum:
@@ -4906,21 +4906,21 @@ components:
             - SKIP
           type: string
         ignoreSize:
-          description: Accepts a source that is appended to while it is read. The result has at least what the source had at the start. A source on a server is read in one request, which cannot resume.
+          description: Accepts a source that is appended to while it is read. The result has at least the bytes that the source had at the start. A source on a server is read in one request, which cannot resume.
           type: boolean
         labels:
           additionalProperties:
             type: string
           type: object
         limitRate:
-          description: Bytes a second; 0 is no limit.
+          description: Bytes per second; 0 is no limit.
           format: int64
           type: string
         limitRateSchedule:
           description: Rates by time of day in place of limit_rate, such as "08:00,1M 19:00,off", in the time zone of the node. The rate 0 pauses the transfer.
           type: string
         method:
-          description: When empty GET; for an upload PUT, or POST for a form and the protocol post.
+          description: The HTTP method. The default is GET for a download and PUT for an upload, or POST for a form and for the protocol post.
           type: string
         mirrors:
           description: Further URLs of the same content, tried in order.
@@ -4929,13 +4929,13 @@ components:
           type: array
         network:
           $ref: '#/components/schemas/Network'
-          description: 'Input only: short for the network of the only end that is on a server.'
+          description: 'Input only: shorthand for the network of the source or destination, if only one of them is on a server.'
           writeOnly: true
         noShare:
-          description: Fetches everything from the source, although another transfer fetches the same URL; see docs/downloads.md.
+          description: Fetches everything from the source, even if another transfer is fetching the same URL; see docs/sharing.md.
           type: boolean
         notifications:
-          description: Told when the transfer has ended.
+          description: Sent when the transfer has ended.
           items:
             $ref: '#/components/schemas/Notification'
           type: array
@@ -4950,7 +4950,7 @@ components:
           description: Output only.
           readOnly: true
         partSize:
-          description: Wanted part size in bytes; 0 is automatic.
+          description: The preferred part size in bytes; 0 is automatic.
           format: int64
           type: string
         pauseReasons:
@@ -4976,7 +4976,7 @@ components:
           description: Output only.
           readOnly: true
         randomAccess:
-          description: Readers of the content get what they ask for first; see docs/downloads.md.
+          description: Fetches first the ranges that readers of the content request; see docs/streaming.md.
           type: boolean
         recoverableStatuses:
           description: HTTP statuses (400 to 599) that pause the transfer instead of failing it.
@@ -4985,21 +4985,21 @@ components:
             type: integer
           type: array
         remoteTime:
-          description: The result gets the time at which the server says that the content was last modified, where its store can keep it.
+          description: Sets the modification time of the result to the time that the server reports, if the destination supports that.
           type: boolean
         resolver:
           $ref: '#/components/schemas/Webhook'
-          description: Asked for another URL or other headers when a declared status pauses the transfer.
+          description: A webhook that is asked for a new URL or new headers when a recoverable status pauses the transfer.
         response:
           $ref: '#/components/schemas/Response'
-          description: 'Output only: the last answer of the server.'
+          description: 'Output only: the last response of the server.'
           readOnly: true
         retries:
-          description: How many tries in a row may fail without progress; 10 when absent.
+          description: How many consecutive attempts may fail without progress; 10 when absent.
           format: int32
           type: integer
         retryTime:
-          description: 'Output only: when a queued transfer will try again, or a paused one goes on by itself.'
+          description: 'Output only: when a queued transfer retries, or a paused transfer resumes automatically.'
           format: date-time
           readOnly: true
           type: string
@@ -5010,11 +5010,11 @@ components:
         source:
           $ref: '#/components/schemas/Endpoint'
         startTime:
-          description: The transfer does not run before then, unless it is resumed.
+          description: The transfer does not run before this time, unless it is resumed.
           format: date-time
           type: string
         status:
-          description: 'Output only. IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next try. PAUSED: Has pause reasons; keeps its bytes.'
+          description: 'Output only. IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Has pause reasons; keeps its bytes.'
           enum:
             - IDLE
             - QUEUED
@@ -5026,10 +5026,10 @@ components:
           readOnly: true
           type: string
         totalRate:
-          description: 'Limits the sum of the transfers in the namespace that have the same total_rate and total_rate_key, on all nodes together: a rate such as "10M", or a schedule such as "08:00,1M 19:00,off" in the local time of the nodes.'
+          description: Limits the combined rate, across all nodes, of the transfers in the namespace that have the same total_rate and total_rate_key. It is a rate such as "10M", or a schedule such as "08:00,1M 19:00,off" in the local time of the nodes.
           type: string
         totalRateKey:
-          description: Tells sets of transfers with the same total_rate apart. It has the form of an id, and may be empty.
+          description: Distinguishes sets of transfers with the same total_rate. It has the form of an id, and may be empty.
           type: string
         updateTime:
           format: date-time
@@ -5038,17 +5038,17 @@ components:
           $ref: '#/components/schemas/Upload'
           description: How an upload is sent; absent for downloads.
         waitReason:
-          description: 'Output only: why a paused transfer must wait that goes on by itself, such as for a link; when is its retry_time.'
+          description: 'Output only: what a paused transfer that resumes automatically is waiting for, such as a link. retry_time has the time at which it resumes.'
           readOnly: true
           type: string
         warnings:
-          description: 'Output only: doubts about the result that do not fail the transfer, such as source.web_page.'
+          description: 'Output only: possible problems with the result that do not fail the transfer, such as source.web_page.'
           items:
             $ref: '#/components/schemas/Error'
           readOnly: true
           type: array
         whileAttached:
-          description: 'The transfer runs only while a client follows it: a call of WatchTransfers that names it, or a reader of its content. It is paused 30 s after the last one has gone.'
+          description: The transfer runs only while a client follows it, either by naming it in WatchTransfers or by reading its content. It is paused 30 s after the last such client has disconnected.
           type: boolean
       type: object
     UncordonNodeRequest:
@@ -5061,13 +5061,13 @@ components:
       additionalProperties: false
       properties:
         behavior:
-          description: 'PARALLEL: As many at a time as limit says. SERIALIZED: One after another.'
+          description: 'PARALLEL: Up to limit members run at a time. SERIALIZED: Members run one after another.'
           enum:
             - PARALLEL
             - SERIALIZED
           type: string
         etag:
-          description: Refused with etag.mismatch unless it is the current one; ignored if empty.
+          description: If not empty, the call fails with etag.mismatch unless this is the current etag.
           type: string
         limit:
           format: int32
@@ -5104,18 +5104,18 @@ components:
           type: string
         webhook:
           $ref: '#/components/schemas/Webhook'
-          description: What is given takes the place of what the task has; headers that of all its headers.
+          description: Fields that are set replace the task's values. If headers are given, they replace all the task's headers.
       type: object
     UpdateTransferRequest:
       additionalProperties: false
       properties:
         appendHeaders:
-          description: Added to those of the same name.
+          description: Headers that are added to the existing headers of the same name.
           items:
             $ref: '#/components/schemas/Header'
           type: array
         completionGroup:
-          description: Joins a completion group; one that it belongs to must have ended.
+          description: Joins a completion group. If the transfer already belongs to a group, that group must have ended.
           type: string
         costPolicy:
           enum:
@@ -5124,13 +5124,13 @@ components:
             - ALWAYS
           type: string
         etag:
-          description: Refused with etag.mismatch unless it is the current one; ignored if empty.
+          description: If not empty, the call fails with etag.mismatch unless this is the current etag.
           type: string
         group:
-          description: Moves to another transfer group, to none when empty.
+          description: Moves the transfer to a different transfer group, or out of its group when empty.
           type: string
         headers:
-          description: Each takes the place of those of its name; of all when replace_headers is set.
+          description: Each header replaces the existing headers of the same name. With replace_headers, these replace all headers.
           items:
             $ref: '#/components/schemas/Header'
           type: array
@@ -5144,7 +5144,7 @@ components:
           type: string
         network:
           $ref: '#/components/schemas/Network'
-          description: Replaces all of it.
+          description: Replaces all network settings.
         priority:
           enum:
             - LOW
@@ -5168,10 +5168,10 @@ components:
           type: boolean
       type: object
     Upload:
-      description: Upload says how an upload is sent, and what is known of its server.
+      description: Upload specifies how an upload is sent, and reports what is known about its server.
       properties:
         allowedHosts:
-          description: Other servers, such as https://upload.example.com, to which the server may send the content and the headers on.
+          description: Other servers, such as https://upload.example.com, to which the server may redirect the content and the headers.
           items:
             type: string
           type: array
@@ -5184,53 +5184,53 @@ components:
           readOnly: true
           type: string
         digestHeaders:
-          description: Asks for Content-Digest and Repr-Digest headers (RFC 9530).
+          description: Sends Content-Digest and Repr-Digest headers (RFC 9530).
           type: boolean
         expectContinue:
           description: 'Sends Expect: 100-continue.'
           type: boolean
         expireTime:
-          description: 'Output only: when the server forgets an upload that is not finished.'
+          description: 'Output only: when the server discards the upload if it is not finished.'
           format: date-time
           readOnly: true
           type: string
         form:
           $ref: '#/components/schemas/Form'
-          description: The body in place of a source.
+          description: A multipart body to send instead of a source.
         idempotencyKey:
-          description: Sent as Idempotency-Key with every try.
+          description: Sent as Idempotency-Key with every attempt.
           type: string
         inplace:
           description: Writes to a file server under the final name, without a temporary file.
           type: boolean
         maybeDuplicate:
-          description: 'Output only: a request was repeated that may have been carried out.'
+          description: 'Output only: a request that may have been executed was repeated.'
           readOnly: true
           type: boolean
         name:
-          description: 'What the content is called at a destination that ends in a slash, such as "photos/a.jpg": a PUT goes there, and other protocols tell the server.'
+          description: The name of the content at a destination that ends in a slash, such as "photos/a.jpg". A PUT appends the name to the URL; other protocols send the name to the server.
           type: string
         presigned:
           $ref: '#/components/schemas/Presigned'
-          description: Input only; belongs to s3-presigned.
+          description: 'Input only: the settings for the protocol s3-presigned.'
           writeOnly: true
         protocol:
           description: auto, put, post, tus, ietf, s3-presigned, gcs or content-range; auto when empty.
           type: string
         repeatUnsafe:
-          description: Allows to repeat a request that may have been carried out, although its method is not idempotent and it has no key.
+          description: Allows repeating a request that may have been executed, even though its method is not idempotent and it has no idempotency key.
           type: boolean
         sourceEtag:
-          description: 'Output only: the entity tag of a source in S3 or on a web server, as it is being sent.'
+          description: 'Output only: the entity tag of the version being sent, for a source in S3 or on a web server.'
           readOnly: true
           type: string
         sourceTime:
-          description: 'Output only: when the source was last written to, as it was noted when the transfer was created; absent for a form, whose parts have it.'
+          description: 'Output only: the modification time of the source when the transfer was created. Absent for a form, where each part has its own.'
           format: date-time
           readOnly: true
           type: string
         spooled:
-          description: The source was spooled (see SpoolSource) and is removed when it was sent or the transfer was canceled, at the latest with the transfer.
+          description: The source was spooled (see SpoolSource). It is removed once it has been sent or the transfer is canceled, and at the latest when the transfer is deleted.
           type: boolean
       type: object
     VerifySyncRequest:
@@ -5246,18 +5246,18 @@ components:
       description: WarmItem is one URL of a warm set.
       properties:
         destination:
-          description: The newest version that is there; absent before the first.
+          description: The destination of the newest stored version; absent until a version is stored.
           type: string
         error:
           $ref: '#/components/schemas/Error'
-          description: Why it failed or was skipped.
+          description: Why the item failed or was skipped.
         older:
           description: Destinations of older versions, the newest first.
           items:
             type: string
           type: array
         outcome:
-          description: 'SKIPPED: A limit of the set leaves it out.'
+          description: 'SKIPPED: A limit of the set excludes the item.'
           enum:
             - NEW
             - UNCHANGED
@@ -5271,7 +5271,7 @@ components:
           format: date-time
           type: string
         transfer:
-          description: Its download in the last run.
+          description: The item's download in the last run.
           type: string
         url:
           description: Without query and userinfo.
@@ -5283,11 +5283,11 @@ components:
           type: array
       type: object
     WarmSet:
-      description: WarmSet is a list of URLs that is read again at each run. What is new at their servers is downloaded.
+      description: WarmSet is a list of URLs. Each run reads the list again and downloads the content that is new at the servers.
       properties:
         completionGroup:
           $ref: '#/components/schemas/CompletionGroup'
-          description: What the completion group of each run is like, such as its webhook. Runs that find nothing new have none.
+          description: The template for the completion group of each run, with settings such as a webhook. A run that finds nothing new has no completion group.
         counts:
           additionalProperties:
             format: int32
@@ -5304,13 +5304,13 @@ components:
           type: string
         download:
           $ref: '#/components/schemas/Transfer'
-          description: What each download is like, such as its headers. Its source is where the list is, its destination the folder of the results. Priority is LOW when unspecified, the cost policy UNRESTRICTED_ONLY.
+          description: The template for each download, with settings such as headers. Its source is the location of the list, and its destination is the folder for the results. The default priority is LOW, and the default cost policy is UNRESTRICTED_ONLY.
         error:
           $ref: '#/components/schemas/Error'
           description: 'Output only: why the last run failed as a whole, such as a list that cannot be read. The items stay as they were.'
           readOnly: true
         every:
-          description: It runs so long after the beginning of the last run, or as a cron expression of five fields says, by the clock of the node. Without both it runs when it is made, and whenever RunWarmSet is called. Seconds followed by s, such as 3600s.
+          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields, by the clock of the node. If neither is set, the set runs when it is created and whenever RunWarmSet is called. Seconds followed by s, such as 3600s.'
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         items:
@@ -5320,7 +5320,7 @@ components:
           readOnly: true
           type: array
         keep:
-          description: How many versions of each item are kept; 1 when 0. Each of several has a name of its own, which begins with the time of its run.
+          description: How many versions of each item are kept; 1 when 0. If several are kept, the name of each version begins with the time of its run.
           format: int32
           type: integer
         leftOut:
@@ -5340,7 +5340,7 @@ components:
           type: string
           writeOnly: true
         maxBytes:
-          description: Of all items together; 0 is no limit.
+          description: The limit for all items together; 0 is no limit.
           format: int64
           type: string
         maxItems:
@@ -5388,33 +5388,33 @@ components:
       additionalProperties: false
       properties:
         ids:
-          description: All transfers, without an end, when empty.
+          description: When empty, all transfers are watched and the stream does not end.
           items:
             type: string
           type: array
         skipQueued:
-          description: 'The caller has just created the transfers: the first state of those that still wait for their first slot may be left out.'
+          description: The caller has just created the transfers, so the server may omit the initial state of transfers that still wait for their first slot.
           type: boolean
       type: object
     WatchTransfersResponse:
       properties:
         addedRanges:
-          description: What was stored since this stream told of the transfer last; at first, all.
+          description: The ranges stored since this stream last reported the transfer. The first report has all ranges.
           items:
             $ref: '#/components/schemas/Range'
           type: array
         restarted:
-          description: 'The download has begun again since then: what was stored before is void.'
+          description: The download has restarted since the last report, so the ranges reported earlier are invalid.
           type: boolean
         transfer:
           $ref: '#/components/schemas/Transfer'
       type: object
       x-go-name: WatchTransfersAnswer
     Webhook:
-      description: Webhook is an endpoint that takes signed requests (Standard Webhooks).
+      description: Webhook is an endpoint that accepts signed requests (Standard Webhooks).
       properties:
         format:
-          description: 'CLOUDEVENTS when unspecified; then a receiver that answers 415 is sent JSON. CLOUDEVENTS: The whole event as application/cloudevents+json. JSON: The same, but as application/json. BINARY: The event''s data as application/json, the rest in headers ce-….'
+          description: 'When unspecified, CLOUDEVENTS is used, with a fallback to JSON if the receiver responds with 415. CLOUDEVENTS: The whole event as application/cloudevents+json. JSON: The whole event as application/json. BINARY: The event''s data as application/json, and its other attributes in ce-… headers.'
           enum:
             - CLOUDEVENTS
             - JSON
@@ -5427,18 +5427,18 @@ components:
           type: array
           writeOnly: true
         secret:
-          description: 'Input only: "whsec_" and base64 of 24 to 64 bytes. When empty one is made, and shown once, in the answer to the call that made it.'
+          description: 'Input only: "whsec_" followed by the base64 of 24 to 64 bytes. When empty, a secret is generated and shown once, in the response to that call.'
           type: string
           writeOnly: true
         summary:
-          description: Sends counts and a link to the members, not the members. That is done too if the event is longer than 16 MiB, and after an answer 413.
+          description: Sends counts and a link to the members instead of the members. A summary is also sent if the event is longer than 16 MiB, and after a 413 response.
           type: boolean
         timeout:
-          description: How long the answer may take, 1 s to 10 min; 30 s when absent. Seconds followed by s, such as 3600s.
+          description: How long to wait for the response, 1 s to 10 min; 30 s when absent. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         url:
-          description: https, except to addresses that the operator allows. A query is never shown again.
+          description: Must be https, except for addresses that the operator allows. The query is never shown again.
           type: string
       type: object
   securitySchemes:

@@ -57,7 +57,7 @@ func parse(t *testing.T) document {
 
 func ref(m protoreflect.Descriptor) string { return "#/components/schemas/" + string(m.Name()) }
 
-// files are all that make up the API.
+// files returns all .proto files of the API.
 func files() []protoreflect.FileDescriptor {
 	var all []protoreflect.FileDescriptor
 	protoregistry.GlobalFiles.RangeFilesByPackage("godwit.v1", func(file protoreflect.FileDescriptor) bool {
@@ -138,9 +138,9 @@ func TestSchemasAreTheMessages(t *testing.T) {
 	}
 }
 
-// TestGeneratedNames holds what a Go client needs that oapi-codegen makes of the
-// description: beside each schema it makes types named after the operations, and it
-// renames what has an x-go-name.
+// TestGeneratedNames checks the names for a Go client that oapi-codegen generates from the
+// description. Besides a type for each schema, the generator creates types named after the
+// operations, and it renames schemas that have an x-go-name.
 func TestGeneratedNames(t *testing.T) {
 	var doc struct {
 		Paths map[string]map[string]struct {
@@ -254,7 +254,7 @@ func checkValue(t *testing.T, got schema, fd protoreflect.FieldDescriptor) {
 		case "google.protobuf.Timestamp":
 			want = schema{Type: "string", Format: "date-time"}
 		case "google.protobuf.Duration", "google.protobuf.FieldMask":
-			// JSON Schema's duration is written otherwise.
+			// JSON Schema's duration format has a different syntax.
 			want = schema{Type: "string"}
 		default:
 			want.Ref = ref(fd.Message())

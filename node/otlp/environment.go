@@ -53,7 +53,8 @@ func forTraces(name string) string {
 	return cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_"+name), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
 }
 
-// parseHeaders reads a list such as "api-key=s%20ecret,tenant=a". Its errors hold no value.
+// parseHeaders parses a list such as "api-key=s%20ecret,tenant=a". Its errors never contain a
+// value.
 func parseHeaders(list string) (map[string]string, error) {
 	headers := make(map[string]string)
 	for pair := range strings.SplitSeq(list, ",") {

@@ -23,8 +23,7 @@ type exporter struct {
 	client  *http.Client
 	logger  *slog.Logger
 	failing bool
-	// closing is closed when failed requests are no longer repeated; ctx ends with the last
-	// request.
+	// closing is closed when failed requests are no longer retried. ctx ends with the last request.
 	closing chan struct{}
 	ctx     context.Context //nolint:containedctx // of requests that the SDK begins by itself
 }

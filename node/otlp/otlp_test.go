@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// collector answers with the statuses in turn, and returns the requests.
+// collector starts a server that responds with the statuses in turn, and returns its URL and its
+// requests.
 func collector(t *testing.T, statuses ...int) (url string, got chan *http.Request) {
 	got = make(chan *http.Request, 10)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -99,7 +100,7 @@ func TestHeadersAreSentAndNotLogged(t *testing.T) {
 	}
 }
 
-// TestCollectorThatHangs checks that a process waits for it for a second at most.
+// TestCollectorThatHangs checks that a process waits at most a second for a hanging collector.
 func TestCollectorThatHangs(t *testing.T) {
 	release := make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))

@@ -1,7 +1,6 @@
-// Package otlp exports traces to a collector, if the environment names one in the variables of
-// OpenTelemetry.
+// Package otlp exports traces to a collector, if the OpenTelemetry environment variables name one.
 //
-// It speaks OTLP over HTTP. OpenTelemetry's own client for that would bring all of gRPC.
+// It speaks OTLP over HTTP. OpenTelemetry's own client for that protocol would pull in all of gRPC.
 package otlp
 
 import (
@@ -31,7 +30,8 @@ type Provider struct {
 	stop     context.CancelFunc
 }
 
-// Open returns nil if the environment names no collector, or an invalid one, which is logged.
+// Open returns nil if the environment names no collector or an invalid collector. An invalid
+// collector is logged.
 func Open(node, version string, logger *slog.Logger) *Provider {
 	settings, err := fromEnvironment()
 	if err != nil {
@@ -65,7 +65,7 @@ func (p *Provider) Tracer() trace.Tracer {
 	return p.sdk.Tracer("godwit", trace.WithInstrumentationVersion(p.version))
 }
 
-// Close exports what is left, for a second at most.
+// Close exports the remaining spans, waiting at most a second.
 func (p *Provider) Close() {
 	if p == nil {
 		return

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// BenchmarkCall asks for little, from one goroutine and from many.
+// BenchmarkCall makes small calls, from one goroutine and from many.
 func BenchmarkCall(b *testing.B) {
 	answer := make([]byte, 64)
 	from := start(b, "a", echo)

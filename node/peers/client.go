@@ -1,15 +1,15 @@
-// Package peers carries requests between the nodes of a cluster: one request, and
-// one answer or an error that says whether the request may have been carried out.
+// Package peers carries requests between the nodes of a cluster. Each request gets one response, or
+// an error that reports whether the request may have been executed.
 //
-// A request is an HTTP/2 POST to the path that names its kind. The header says who
-// asks, which incarnation of the node is meant, and how long the caller waits. The
-// status of the answer is 200, 4xx for a request that was refused before anything
-// was done, or 500 for one that failed.
+// A request is an HTTP/2 POST to the path that names its kind. The header names the calling node,
+// the intended incarnation of the called node, and the caller's timeout. The status of the response
+// is 200, 4xx for a request that was refused before anything was done, or 500 for a request that
+// failed.
 //
-// The body is sent when the other node asks for it (Expect: 100-continue). So a
-// caller who was not asked for the body knows that nothing was carried out. And a
-// request that lay in a buffer while a node or its network stood still is never
-// carried out: its caller has given up and sends no body.
+// The body is sent only when the other node asks for it (Expect: 100-continue). A caller that was
+// not asked for the body therefore knows that nothing was executed. For the same reason, a request
+// that sat in a buffer while a node or its network was stalled is never executed: its caller has
+// given up and sends no body.
 package peers
 
 import (
@@ -32,32 +32,32 @@ const (
 	incarnationHeader = "Godwit-Incarnation"
 	timeoutHeader     = "Godwit-Timeout"
 
-	// maxBody bounds requests and answers, in bytes.
+	// maxBody bounds requests and responses, in bytes.
 	maxBody = 16 << 20
 	// maxWait bounds calls whose context ends later or never.
 	maxWait = time.Minute
 	// dialTimeout bounds connecting, and then the TLS handshake.
 	dialTimeout = 2 * time.Second
-	// A connection on which nothing has come for pingAfter is tested, and ends when
-	// there is no answer within pingTimeout: a lost host says nothing by itself.
+	// A connection that has received nothing for pingAfter is pinged, and is closed if there is no
+	// response within pingTimeout. A lost host would otherwise go unnoticed.
 	pingAfter   = 5 * time.Second
 	pingTimeout = 3 * time.Second
-	// idleTimeout ends connections that nobody uses.
+	// idleTimeout is how long an unused connection stays open.
 	idleTimeout = 90 * time.Second
 )
 
-// ErrNotCarriedOut is wrapped by errors of [Client.Call] when the other node did
-// certainly nothing. After any other error the request may have been carried out.
+// ErrNotCarriedOut is wrapped by errors of [Client.Call] when the other node certainly did not
+// execute the request. After any other error the request may have been executed.
 var ErrNotCarriedOut = errors.New("the request was not carried out")
 
-// Client asks other nodes. It keeps a connection to each.
+// Client sends requests to other nodes. It keeps a connection to each node.
 type Client struct {
 	name, scheme string
 	transport    *http.Transport
 }
 
-// NewClient returns a client for the node of this name. Without config it speaks in
-// the clear.
+// NewClient returns a client for the node with the given name. If config is nil, connections are
+// not encrypted.
 func NewClient(name string, config *tls.Config) *Client {
 	c := &Client{name: name, scheme: "http://", transport: &http.Transport{
 		Protocols:             onlyHTTP2(),
@@ -81,8 +81,8 @@ func onlyHTTP2() *http.Protocols {
 	return p
 }
 
-// Call asks the node at addr, host:port, that must be of this incarnation, and
-// returns its answer. It sends the request once and waits until ctx ends.
+// Call sends a request to the node at addr (host:port), which must have the given incarnation, and
+// returns the response. It sends the request once and waits until ctx ends.
 func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body []byte) ([]byte, error) {
 	if len(body) > maxBody {
 		return nil, fmt.Errorf("%w: it has %d bytes, more than %d", ErrNotCarriedOut, len(body), maxBody)
@@ -95,8 +95,8 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, err)
 	}
-	// For an unknown length the transport takes a buffer of 512 KiB. 0 still means unknown with
-	// this reader, so that an empty body is waited for too.
+	// For an unknown length the transport allocates a buffer of 512 KiB. With this reader 0 still
+	// means unknown, so even an empty body waits for 100-continue.
 	req.ContentLength = int64(len(body))
 	deadline, _ := ctx.Deadline()
 	req.Header.Set("Expect", "100-continue")
@@ -128,5 +128,5 @@ func answer(res *http.Response) ([]byte, error) {
 	return nil, errors.New(text)
 }
 
-// Close ends the connections. It comes after the last call.
+// Close closes the connections. It must be called after the last call.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }

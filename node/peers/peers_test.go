@@ -36,7 +36,7 @@ type node struct {
 	close             func()
 }
 
-// echo answers with the body and who asked for what.
+// echo responds with the caller, the kind and the body of the request.
 func echo(_ context.Context, from, kind string, body []byte) ([]byte, error) {
 	return fmt.Appendf(nil, "%s %s: %s", from, kind, body), nil
 }
@@ -74,7 +74,8 @@ func answers(t *testing.T, from, to *node, body, want string) {
 	}
 }
 
-// refused asks, and wants an error with this text that says that nothing was done.
+// refused makes a call, and expects an error that contains text and reports that nothing was
+// executed.
 func refused(t *testing.T, from, to *node, text string) {
 	t.Helper()
 	if _, err := from.ask(t.Context(), to, "kind", ""); !errors.Is(err, ErrNotCarriedOut) || !strings.Contains(err.Error(), text) {
@@ -82,7 +83,7 @@ func refused(t *testing.T, from, to *node, text string) {
 	}
 }
 
-// all runs calls at once and wants no error.
+// all runs calls concurrently and expects no error.
 func all(t *testing.T, n int, f func(int) error) {
 	t.Helper()
 	var group sync.WaitGroup
@@ -110,7 +111,7 @@ func TestNodesAskEachOther(t *testing.T) {
 
 func TestManyRequestsAtOnce(t *testing.T) {
 	a, b := start(t, "a", echo), start(t, "b", echo)
-	// So that there are connections: else each request would open one of its own.
+	// Open the connections first. Otherwise each request would open its own.
 	answers(t, a, b, "", "a kind: ")
 	answers(t, b, a, "", "b kind: ")
 	padding := strings.Repeat("x", 8000)
@@ -182,7 +183,7 @@ func TestRequestsInProgressAreBounded(t *testing.T) {
 		<-finish
 		return nil, nil
 	})
-	// A refusal opens a connection: else each request would open one of its own.
+	// A refused call opens a connection. Otherwise each request would open its own.
 	refused(t, a, &node{addr: b.addr}, "not the incarnation")
 	done := make(chan struct{})
 	go func() {
@@ -202,10 +203,11 @@ func TestRequestsInProgressAreBounded(t *testing.T) {
 	answers(t, a, b, "", "")
 }
 
-// TestCallerGivesUp ends a call by its deadline and by its context: the handler's
-// context ends too, and the caller knows that it may have done something.
+// TestCallerGivesUp ends a call by its deadline and by its context. The handler's context ends too,
+// and the caller learns that the request may have been executed.
 func TestCallerGivesUp(t *testing.T) {
-	// There is room for every call: several may reach the handler after their deadline.
+	// The buffers have capacity for every call, because several calls may reach the handler after
+	// their deadline.
 	begun, ended := make(chan struct{}, 64), make(chan error, 64)
 	a := start(t, "a", echo)
 	b := start(t, "b", func(ctx context.Context, _, _ string, _ []byte) ([]byte, error) {
@@ -226,7 +228,7 @@ func TestCallerGivesUp(t *testing.T) {
 		t.Errorf("a canceled call: %v", err)
 	}
 	<-ended
-	// A call that has time enough reaches the handler sooner or later.
+	// A call with a long enough timeout eventually reaches the handler.
 	for timeout := 10 * time.Millisecond; len(begun) == 0; timeout *= 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		if _, err := a.ask(ctx, b, "kind", ""); err == nil {
@@ -250,8 +252,7 @@ func TestNobodyThere(t *testing.T) {
 	}
 }
 
-// serveStranger returns the address of something that is no node, until the test
-// ends.
+// serveStranger runs a server that is not a node until the test ends, and returns its address.
 func serveStranger(t *testing.T, serve func(net.Conn)) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -297,7 +298,7 @@ func TestStrangers(t *testing.T) {
 	answers(t, a, a, "", "a kind: ")
 }
 
-// TestStrangeRequests sends what no node sends.
+// TestStrangeRequests sends requests that no node would send.
 func TestStrangeRequests(t *testing.T) {
 	a := start(t, "a", func(context.Context, string, string, []byte) ([]byte, error) {
 		t.Error("it was carried out")
@@ -327,7 +328,7 @@ func TestStrangeRequests(t *testing.T) {
 	}
 }
 
-// TestCloseEndsWhatIsInProgress closes the node that is asked by many.
+// TestCloseEndsWhatIsInProgress closes a node while it is serving many requests.
 func TestCloseEndsWhatIsInProgress(t *testing.T) {
 	const calls = 64
 	begun := make(chan struct{}, calls)

@@ -20,14 +20,14 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// processAddr, when set, makes the test binary a node at that address that lives
-// until its standard input ends; processIncarnation says which.
+// processAddr, if set, makes the test binary run as a node at that address until its standard input
+// ends. processIncarnation sets the node's incarnation.
 const (
 	processAddr        = "GODWIT_TEST_PEER_ADDR"
 	processIncarnation = "GODWIT_TEST_PEER_INCARNATION"
 )
 
-// serveProcess answers each request with how many there were.
+// serveProcess responds to each request with the number of requests so far.
 func serveProcess() {
 	listener, err := net.Listen("tcp", os.Getenv(processAddr))
 	if err != nil {
@@ -82,7 +82,7 @@ func (p *process) kill() {
 	_ = p.cmd.Wait()
 }
 
-// pause returns when the process does nothing any more.
+// pause returns when the process has stopped running.
 func (p *process) pause(t *testing.T) {
 	t.Helper()
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
@@ -126,8 +126,8 @@ func TestKilledAndStartedAgain(t *testing.T) {
 	refused(t, a, &first.node, "not the incarnation")
 }
 
-// TestPaused asks a process that stands still. The callers know that nothing was
-// carried out, and when it goes on it does nothing that was asked meanwhile.
+// TestPaused calls a paused process. The callers learn that nothing was executed, and after the
+// process resumes it executes none of those requests.
 func TestPaused(t *testing.T) {
 	a := start(t, "a", echo)
 	b := startProcess(t, "127.0.0.1:0", "1")

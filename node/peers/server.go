@@ -19,15 +19,15 @@ const (
 	maxRequests = 1024
 	// maxHeader bounds a request's header, in bytes.
 	maxHeader = 8 << 10
-	// openingTimeout bounds how long a connection may take to say something.
+	// openingTimeout bounds how long a new connection may stay silent.
 	openingTimeout = time.Minute
 )
 
-// Handler answers a request of the node named from. Its context ends when the
-// caller does not wait any more. What it returns must not change later.
+// Handler responds to a request from the node named from. Its context ends when the caller stops
+// waiting. The returned bytes must not be modified later.
 type Handler func(ctx context.Context, from, kind string, body []byte) ([]byte, error)
 
-// Server answers other nodes.
+// Server responds to requests of other nodes.
 type Server struct {
 	handler     Handler
 	log         *slog.Logger
@@ -35,13 +35,13 @@ type Server struct {
 	// slots has an entry for each request in progress.
 	slots  chan struct{}
 	server *http.Server
-	// served is closed when no connection is accepted any more.
+	// served is closed when the server stops accepting connections.
 	served chan struct{}
 }
 
-// Serve answers the requests that come to a listener and are meant for this
-// incarnation, until Close. config must demand certificates of other nodes; without
-// one everybody who reaches the port is answered.
+// Serve serves the requests that arrive at a listener and are meant for this incarnation, until
+// Close. config must require certificates from other nodes. If config is nil, anyone who can reach
+// the port is served.
 func Serve(listener net.Listener, config *tls.Config, incarnation string, handler Handler, log *slog.Logger) *Server {
 	s := &Server{handler: handler, log: log, slots: make(chan struct{}, maxRequests), served: make(chan struct{})}
 	s.SetIncarnation(incarnation)
@@ -67,8 +67,8 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 	return s
 }
 
-// SetIncarnation has requests refused that were meant for the incarnation before.
-// Those in progress go on.
+// SetIncarnation makes the server refuse requests for the previous incarnation. Requests in
+// progress continue.
 func (s *Server) SetIncarnation(incarnation string) { s.incarnation.Store(&incarnation) }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
@@ -102,7 +102,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer)
 }
 
-// handle calls the handler, whose panic is a defect there and ends no process.
+// handle calls the handler. A panic is treated as a defect of the handler and does not end the
+// process.
 func (s *Server) handle(ctx context.Context, from, kind string, body []byte) (answer []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -1,4 +1,4 @@
-// Package reader serves the content of a download to those who read it.
+// Package reader serves the content of a download to clients.
 package reader
 
 import (
@@ -14,16 +14,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Serve answers GET and HEAD with content, or ranges of it, which open reads from an
-// offset on. Refuse answers in its place where it cannot be read from the beginning;
-// content that breaks off later breaks the connection.
+// Serve responds to GET and HEAD with content, or ranges of it. The function open reads the content
+// from an offset. If the first byte cannot be read, refuse writes the response instead. A later
+// failure aborts the connection.
 func Serve(w http.ResponseWriter, r *http.Request, content actors.Content, open func(offset int64) (io.ReadCloser, error), refuse func(error)) {
 	header := w.Header()
 	header.Set("ETag", `"`+content.Tag+`"`)
 	header.Set("Content-Type", mediaType(content.Type))
 	header.Set("Content-Disposition", mime.FormatMediaType("inline", map[string]string{"filename": content.Name}))
 	header.Set("Cache-Control", "private, no-store")
-	// The content comes from anybody: in a browser it is nobody's page.
+	// The content is untrusted, so a browser must not treat it as a page of any origin.
 	header.Set("Content-Security-Policy", "sandbox")
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cross-Origin-Resource-Policy", "same-origin")
@@ -40,7 +40,8 @@ func Serve(w http.ResponseWriter, r *http.Request, content actors.Content, open 
 	}
 }
 
-// mediaType is a media type that can stand in a header; that of any bytes if there is none.
+// mediaType returns a media type that is valid in a header, or the generic type for bytes if there
+// is none.
 func mediaType(given string) string {
 	if name, parameters, err := mime.ParseMediaType(given); err == nil && strings.Contains(name, "/") {
 		return mime.FormatMediaType(name, parameters)
@@ -48,7 +49,7 @@ func mediaType(given string) string {
 	return "application/octet-stream"
 }
 
-// serveStream answers with content of unknown size: all of it.
+// serveStream responds with the whole of a content of unknown size.
 func serveStream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Accept-Ranges", "none")
 	w.WriteHeader(http.StatusOK)
@@ -57,14 +58,12 @@ func serveStream(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// body is content that can be sought in. It is opened at its position when the
-// first byte is read.
+// body is seekable content. It is opened at its current position when the first byte is read.
 type body struct {
 	open      func(offset int64) (io.ReadCloser, error)
 	size, pos int64
 	stream    io.ReadCloser
-	// ahead is what was read before it was asked for, err what the content broke off
-	// with.
+	// ahead holds the bytes that were read ahead. err is the error that ended the content.
 	ahead []byte
 	err   error
 }
@@ -119,7 +118,7 @@ func (b *body) read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// wait returns when a byte is there, the content has ended, or it cannot be read.
+// wait returns when a byte is available, the content has ended, or the content cannot be read.
 func (b *body) wait() error {
 	first := make([]byte, 32<<10) // what ServeContent reads at a time
 	n, err := b.read(first)
@@ -131,14 +130,16 @@ func (b *body) wait() error {
 	return err
 }
 
-// answer begins when the first byte is there, so that an error before it is an
-// answer of its own. Each write goes out at once: what follows may take long.
+// answer is a response that begins only when the first byte is available, so that an earlier error
+// can be sent as an error response. Each write is flushed immediately, because the next write may
+// take long.
 type answer struct {
 	http.ResponseWriter
 	body   *body
 	head   bool
 	refuse func(error)
-	// begun: the header of the content is sent; refused: an error in its place.
+	// begun reports that the header of the content was sent, refused that an error was sent
+	// instead.
 	begun, refused bool
 }
 

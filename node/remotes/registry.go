@@ -49,7 +49,7 @@ type entry struct {
 	read   time.Time
 }
 
-// In returns the remotes of one namespace, whichever namespace a context has.
+// In returns the remotes of one namespace, regardless of the namespace of a context.
 func (g *Registry) In(ns string) backend.Remotes { return inNamespace{g, ns} }
 
 type inNamespace struct {
@@ -78,7 +78,7 @@ func (g *Registry) Current(ctx context.Context, name string) (*remote.Remote, er
 	return g.find(ctx, name, time.Now())
 }
 
-// find returns a remote whose record was read after a time.
+// find returns a remote whose record was read after the given time.
 func (g *Registry) find(ctx context.Context, name string, after time.Time) (*remote.Remote, error) {
 	name = caller.Qualify(ctx, name)
 	cached, ok := g.cache.Load(name)
@@ -138,7 +138,7 @@ func (g *Registry) List(ctx context.Context, after string, limit int) (page []re
 	return page, len(names) > limit, nil
 }
 
-// errSame ends a change that would write what is there.
+// errSame aborts a change that would leave the record the same.
 var errSame = errors.New("the remote exists with the same settings")
 
 // Create creates a remote. It is idempotent by name.
@@ -167,8 +167,8 @@ func (g *Registry) Create(ctx context.Context, wanted remote.Remote) (remote.Rem
 	return r, err
 }
 
-// Update changes a remote. Set applies the changes, and newSecret reports whether they include the
-// secret: a stored secret never follows a remote to another server.
+// Update changes a remote. The function set applies the changes, and newSecret reports whether they
+// include the secret. A stored secret is never kept when a remote moves to a different server.
 func (g *Registry) Update(ctx context.Context, name string, set func(*remote.Remote), newSecret bool) (remote.Remote, error) {
 	return g.change(ctx, name, func(r *remote.Remote) error {
 		if r.Name == "" {
@@ -221,7 +221,8 @@ func (g *Registry) Delete(ctx context.Context, name string, force bool) error {
 }
 
 const (
-	// usersPage is how many transfers are examined at a time, maxUsers how many an error names.
+	// usersPage is how many transfers are examined at a time. maxUsers is how many transfers an
+	// error names.
 	usersPage = 500
 	maxUsers  = 3
 )

@@ -12,16 +12,16 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxAge is how long an answer is shared by several watchers. It is shorter than the time between
-// two polls, so that each gets new data.
+// maxAge is how long a response is shared by several watchers. It is shorter than the poll
+// interval, so that each poll gets new data.
 const maxAge = pollInterval * 9 / 10
 
-// cachedTransfers shares answers among the watchers of the same list, so that ten open pages cost
+// cachedTransfers shares responses among the watchers of the same list, so that ten open pages cost
 // as much as one.
 type cachedTransfers struct {
 	Transfers
 	mu sync.Mutex
-	// answers are the last ones, by namespace and request.
+	// answers are the latest responses, by namespace and request.
 	answers map[string]*cachedAnswer
 }
 
@@ -43,8 +43,8 @@ func (s *cachedTransfers) ListTransfers(ctx context.Context, req *connect.Reques
 	return cachedCall(ctx, s, req, s.Transfers.ListTransfers)
 }
 
-// cachedCall calls a method, or returns the recent answer to the same request, which must not be
-// changed.
+// cachedCall calls a method, or returns the recent response to the same request. The caller must
+// not modify the response.
 func cachedCall[Req, Res any](
 	ctx context.Context, s *cachedTransfers, req *connect.Request[Req], call func(context.Context, *connect.Request[Req]) (*connect.Response[Res], error),
 ) (*connect.Response[Res], error) {
@@ -55,7 +55,7 @@ func cachedCall[Req, Res any](
 	}
 	a := s.answer(caller.Namespace(ctx) + " " + string(message.ProtoReflect().Descriptor().Name()) + " " + string(text))
 	a.ask.Do(func() {
-		// Other callers wait for the answer even if this one is gone.
+		// Other callers wait for the response even if this caller is gone.
 		a.value, a.err = call(context.WithoutCancel(ctx), req)
 	})
 	return a.value.(*connect.Response[Res]), a.err

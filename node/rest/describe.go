@@ -8,7 +8,8 @@ type Route struct {
 	Path string
 	// Procedure is the method of the API that the route calls.
 	Procedure string
-	// Watch says what the route sends with the parameter watch; "" if it cannot be watched.
+	// Watch describes what the route sends with the parameter watch, or is "" if the route cannot
+	// be watched.
 	Watch string
 }
 

@@ -13,7 +13,8 @@ import (
 
 // entries returns the source for a listing: one message for each entry.
 func (g get) entries(r *http.Request, body []byte) (source, *errcode.Error) {
-	// Unlike other routes this one makes the node contact a server, so no foreign page may call it.
+	// Unlike other routes, this route makes the node contact a server, so no foreign page may call
+	// it.
 	if http.NewCrossOriginProtection().Check(rpcRequest(r, g.route.procedure, body)) != nil {
 		return nil, errcode.Errorf(errcode.Origin, "requests from another origin are refused")
 	}

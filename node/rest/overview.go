@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// pollInterval is how often the summary is read, which tells whether a list can have changed.
-	// Other changes are found after listInterval.
+	// pollInterval is how often the summary is read. The summary shows whether a list may have
+	// changed. Other changes are found after listInterval.
 	pollInterval = time.Second
 	listInterval = 10 * time.Second
 )
@@ -30,7 +30,7 @@ type overview struct {
 	read    time.Time
 }
 
-// follow is a [source] without an end.
+// follow is an endless [source].
 func (o *overview) follow(ctx context.Context, send func(string, proto.Message) error) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -68,8 +68,8 @@ func (o *overview) poll(ctx context.Context, send func(string, proto.Message) er
 
 func isRunning(t *pb.Transfer) bool { return t.GetStatus() == pb.Transfer_RUNNING }
 
-// pollPage sends the page if it has other transfers than before, otherwise the transfers that have
-// changed.
+// pollPage sends the whole page if it lists different transfers than before, and otherwise only the
+// transfers that have changed.
 func (o *overview) pollPage(ctx context.Context, send func(string, proto.Message) error) error {
 	res, err := o.transfers.ListTransfers(ctx, connect.NewRequest(o.list))
 	if err != nil {

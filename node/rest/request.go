@@ -25,8 +25,8 @@ func rpcRequest(r *http.Request, procedure string, body []byte) *http.Request {
 	return call
 }
 
-// requestBody converts the parameters of a URL to the JSON request of a method. Values stay
-// strings where the API accepts them; it checks them.
+// requestBody converts the parameters of a URL to the JSON request of a method. Values stay strings
+// where the API accepts strings, and the API validates them.
 func requestBody(procedure string, params url.Values) ([]byte, *errcode.Error) {
 	fields := inputOf(procedure).Fields()
 	object := map[string]any{}

@@ -1,5 +1,5 @@
-// Package rest answers GET requests such as /v1/transfers/ID, for curl and other clients of plain
-// HTTP. Each corresponds to a call of the API, which is repeated for clients that watch.
+// Package rest responds to GET requests such as /v1/transfers/ID, for curl and other plain HTTP
+// clients. Each request corresponds to an API call, which is repeated for clients that watch.
 package rest
 
 import (
@@ -24,18 +24,18 @@ type Config struct {
 	Calls http.Handler
 	// Authorize lets only the callers who may call a procedure reach next.
 	Authorize func(procedure string, next http.Handler) http.Handler
-	// Transfers are what can be watched.
+	// Transfers provides the transfers that can be watched.
 	Transfers Transfers
 	// Entries calls send for each entry of a listing.
 	Entries func(ctx context.Context, req *pb.ListEntriesRequest, send func(*pb.Entry) error) error
-	// Failure makes an error of Transfers one of the API.
+	// Failure converts an error of Transfers to an API error.
 	Failure func(ctx context.Context, method string, err error) *connect.Error
 }
 
 // route is a path and the method that it stands for.
 type route struct {
 	path, procedure string
-	// field of the request that has the path's last part, "" for a list.
+	// field is the request field that gets the last part of the path, or "" for a list.
 	field string
 }
 
@@ -76,7 +76,7 @@ func New(cfg Config) http.Handler {
 	return mux
 }
 
-// refuseUnknown answers requests for unknown paths with an error that lists the known ones.
+// refuseUnknown responds to requests for unknown paths with an error that lists the known paths.
 func refuseUnknown(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		w.Header().Set("Allow", "GET, HEAD")

@@ -18,7 +18,7 @@ const (
 	// keepAliveInterval is how often an idle event stream sends a comment, because proxies and
 	// browsers close silent ones.
 	keepAliveInterval = 15 * time.Second
-	// writeTimeout is how long a client may read nothing.
+	// writeTimeout is how long a client may go without reading.
 	writeTimeout = time.Minute
 )
 
@@ -118,7 +118,7 @@ func (s *stream) fail(e *connect.Error) {
 	}
 }
 
-// explain returns what the API says of an error.
+// explain returns the API's message for an error.
 func explain(e *connect.Error) *pb.Error {
 	for _, detail := range e.Details() {
 		if value, err := detail.Value(); err == nil {

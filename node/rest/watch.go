@@ -18,25 +18,25 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Transfers are what can be watched. Errors are those of the API.
+// Transfers provides the transfers that can be watched. Its errors are API errors.
 type Transfers interface {
 	GetSummary(context.Context, *connect.Request[pb.GetSummaryRequest]) (*connect.Response[pb.Summary], error)
 	ListTransfers(context.Context, *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error)
-	// Follow sends nil, then transfers as they are, and again whenever they change, until all
-	// have ended or send fails.
+	// Follow sends nil, then the current state of each transfer, then each change, until all
+	// transfers have ended or send fails.
 	Follow(ctx context.Context, ids []string, send func(*pb.WatchTransfersResponse) error) error
 }
 
 // watchParam asks for a stream of lines.
 const watchParam = "watch"
 
-// format is how an answer is written.
+// format is the format of a response.
 type format int
 
 const (
 	// formatJSON: a single JSON object.
 	formatJSON format = iota
-	// formatLines: one JSON object a line, until the client is gone.
+	// formatLines is one JSON object per line, until the client disconnects.
 	formatLines
 	// formatEvents: the same objects as server-sent events.
 	formatEvents
@@ -60,7 +60,7 @@ func requestedFormat(r *http.Request, params url.Values) format {
 // source sends the current state and all changes, until it ends or send fails.
 type source func(ctx context.Context, send func(name string, m proto.Message) error) error
 
-// watch answers with a stream.
+// watch responds with a stream.
 func (g get) watch(w http.ResponseWriter, r *http.Request, f format, body []byte) {
 	from, e := g.source(r, body)
 	if e != nil {

@@ -18,8 +18,8 @@ import (
 // KeyFile is the name of the key that a node creates in its data dir.
 const KeyFile = "secrets.key"
 
-// LoadSealer reads the secrets key from path or, when path is empty, the one in
-// dataDir, which it makes at first start.
+// LoadSealer reads the secrets key from path. If path is empty, it uses the key in dataDir, which
+// it creates at the first start.
 func LoadSealer(path, dataDir string) (*Sealer, error) {
 	key, err := loadKey(path, dataDir)
 	if err != nil {
@@ -37,11 +37,11 @@ func loadKey(path, dataDir string) ([]byte, error) {
 	if err := makeKey(path); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	// Ours, or that of a process that was faster.
+	// The key was created by this process, or by another process that was faster.
 	return ReadKey(path)
 }
 
-// FindKey reads the secrets key as [LoadSealer] does, and returns nil where that would make one.
+// FindKey reads the secrets key as [LoadSealer] does, but returns nil instead of creating a key.
 func FindKey(path, dataDir string) ([]byte, error) {
 	if path != "" {
 		return ReadKey(path)
@@ -62,9 +62,9 @@ func ReadKey(path string) ([]byte, error) {
 	return parseKey(content)
 }
 
-// parseKey accepts 32 raw bytes, or a text file with their hexadecimal or Base64
-// form, which may be broken into lines. Thirty-two bytes are always taken as they
-// are: no text form of a key is that short.
+// parseKey accepts 32 raw bytes, or a text file with their hexadecimal or Base64 form, which may be
+// broken into lines. Content of 32 bytes is always used as is, because no text form of a key is
+// that short.
 func parseKey(content []byte) ([]byte, error) {
 	if len(content) == KeySize {
 		return content, nil
@@ -84,8 +84,8 @@ func parseKey(content []byte) ([]byte, error) {
 	return nil, fmt.Errorf("the file must hold %d bytes, raw or in hexadecimal or Base64", KeySize)
 }
 
-// makeKey writes a new key that survives a power loss: secrets sealed with a
-// lost key are lost. The file appears whole or not at all.
+// makeKey writes a new key durably, because losing the key in a power loss would lose all sealed
+// secrets. The file is created atomically.
 func makeKey(path string) error {
 	key := make([]byte, KeySize)
 	_, _ = rand.Read(key)

@@ -34,10 +34,11 @@ const (
 type Sealer struct {
 	aead cipher.AEAD
 	id   [keyIDSize]byte
-	// PageTokenKey authenticates page tokens; derived so that all nodes that share
-	// the key share it too.
+	// PageTokenKey authenticates page tokens. It is derived from the secrets key, so all nodes with
+	// that key share it.
 	PageTokenKey []byte
-	// ResultKey is for hashes that are stored with results; derived too.
+	// ResultKey is the key for hashes that are stored with results. It is also derived from the
+	// secrets key.
 	ResultKey []byte
 }
 
@@ -46,7 +47,7 @@ func NewSealer(key []byte) (*Sealer, error) {
 	if len(key) != KeySize {
 		return nil, fmt.Errorf("a secrets key has %d bytes, not %d", KeySize, len(key))
 	}
-	// The key itself only feeds the derivation: one purpose, one key.
+	// The key itself is used only for derivation, so that each purpose has its own key.
 	var failures []error
 	derive := func(purpose string, size int) []byte {
 		derived, err := hkdf.Key(sha256.New, key, nil, purpose, size)
@@ -77,8 +78,8 @@ func (s *Sealer) Seal(name string, plain []byte) ([]byte, error) {
 	return s.aead.Seal(out, nil, plain, s.additionalData(out, name)), nil
 }
 
-// Open decrypts what Seal made for the same name. It fails with store.corrupt,
-// which says whether the key is another one or the secret is damaged.
+// Open decrypts a secret that Seal encrypted for the same name. It fails with store.corrupt, whose
+// message reports whether the key is different or the secret is damaged.
 func (s *Sealer) Open(name string, sealed []byte) ([]byte, error) {
 	if len(sealed) < sealHeader+nonceSize+tagSize {
 		return nil, sealError(name, "it is too short")

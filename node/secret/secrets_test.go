@@ -111,7 +111,7 @@ func FuzzSealerOpen(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Workers are processes, each with seeds under nonces of its own.
+		// Fuzz workers are separate processes, each of which seals the seeds with its own nonces.
 		if name != "name" || string(plain) != "secret" {
 			t.Fatalf("a forged secret opened: %q %x", name, sealed)
 		}

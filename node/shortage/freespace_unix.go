@@ -4,7 +4,7 @@ package shortage
 
 import "syscall"
 
-// FreeSpace is how many bytes a program without special rights may still write.
+// FreeSpace returns how many bytes an unprivileged program may still write.
 func FreeSpace(folder string) (float64, error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(folder, &st); err != nil {

@@ -1,4 +1,4 @@
-// Package shortage knows whether a machine has too little disk space or memory for transfers.
+// Package shortage detects whether a machine has too little disk space or memory for transfers.
 package shortage
 
 import (
@@ -14,10 +14,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// lookForRoom is how often a node looks how much disk space and memory is left.
+// lookForRoom is how often a node checks its free disk space and memory.
 const lookForRoom = 2 * time.Second
 
-// Watcher knows what a node is short of, which transfers then wait for.
+// Watcher tracks the resources that a node is short of. Transfers wait for these resources.
 type Watcher struct {
 	leastDisk, leastMemory config.ByteSize
 	folders                []string
@@ -27,13 +27,14 @@ type Watcher struct {
 	now                    atomic.Pointer[shortage]
 }
 
-// shortage is what there is too little of: memory, and space below folders.
+// shortage lists the scarce resources: memory, and disk space below folders.
 type shortage struct {
 	memory  bool
 	folders []string
 }
 
-// New takes the limits and folders of a configuration; changed is called when there are other shortages.
+// New returns a Watcher for the limits and folders of a configuration. It calls changed when the
+// shortages change.
 func New(cfg config.Config, changed func()) *Watcher {
 	return &Watcher{
 		leastDisk: cfg.MinFreeDisk, leastMemory: cfg.MinFreeMemory, folders: cfg.FileRoots,
@@ -77,8 +78,8 @@ func (s *Watcher) look() {
 	}
 }
 
-// isShort tells that less than that is left; a shortage ends when there is a tenth more.
-// What cannot be found out is no shortage.
+// isShort reports whether less than least is free. An existing shortage ends only when a tenth more
+// is free. An unknown amount is not a shortage.
 func isShort(free func() (float64, error), least config.ByteSize, before bool) bool {
 	have, err := free()
 	need := float64(least)
@@ -88,7 +89,7 @@ func isShort(free func() (float64, error), least config.ByteSize, before bool) b
 	return err == nil && have < need
 }
 
-// covers tells that a path is one of some folders or below one.
+// covers reports whether a path is one of the folders or is below one of them.
 func covers(folders []string, path string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool {
 		rel, err := filepath.Rel(folder, path)
@@ -102,7 +103,7 @@ func (s *Watcher) Any() bool {
 	return now != nil && (now.memory || len(now.folders) > 0)
 }
 
-// Why says what a transfer must wait for, "" if it need not.
+// Why returns what a transfer must wait for, or "" if it need not wait.
 func (s *Watcher) Why(spec *request.Spec) string {
 	now := s.now.Load()
 	if now == nil {

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestShortages fills a disk and the memory, and makes room again.
+// TestShortages fills a disk and the memory, and frees them again.
 func TestShortages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -19,8 +19,8 @@ import (
 // ProbePrefix is the folder of records that probes write and remove.
 const ProbePrefix = "probe"
 
-// CheckReadable refuses a state store that has lost records of which nobody knows the
-// names (store.corrupt).
+// CheckReadable refuses a state store that has lost records whose names are unknown
+// (store.corrupt).
 func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 	_, err := records.Get(ctx, ProbePrefix+"/none")
 	if lost := new(storage.Error); errors.As(err, &lost) && lost.Kind == storage.ErrCorrupt {
@@ -31,8 +31,8 @@ func CheckReadable(ctx context.Context, records storage.RecordStore) error {
 	return nil
 }
 
-// CheckReliable refuses a state store that is not readable, that does not keep the promises
-// ownership rests on (store.unsafe), or whose requests fail (store.unavailable, store.denied).
+// CheckReliable refuses a state store that is not readable, that lacks the guarantees on which
+// ownership depends (store.unsafe), or whose requests fail (store.unavailable, store.denied).
 func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 	if err := CheckReadable(ctx, records); err != nil {
 		return err // it would refuse every check of a probe
@@ -64,8 +64,8 @@ func CheckReliable(ctx context.Context, records storage.RecordStore) error {
 // awaitInterval is the average time between two attempts of Await.
 const awaitInterval = 2 * time.Second
 
-// Await repeats a step of the start of a node while the state store is unavailable. Other errors,
-// such as wrong credentials or a missing bucket, are returned at once.
+// Await retries a startup step of a node while the state store is unavailable. Other errors, such
+// as wrong credentials or a missing bucket, are returned immediately.
 func Await(ctx context.Context, log *slog.Logger, step func() error) error {
 	for {
 		err := step()

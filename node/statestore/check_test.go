@@ -28,7 +28,7 @@ func (away) Create(context.Context, string, []byte) (storage.Version, error) {
 	return "", &storage.Error{Op: "create", Name: "x", Kind: storage.ErrUnavailable}
 }
 
-// holed has lost records, and nobody knows which.
+// holed is a store that has lost records whose names are unknown.
 type holed struct{ *storagetest.Memory }
 
 func (holed) Get(context.Context, string) (storage.Record, error) {

@@ -17,10 +17,10 @@ const (
 	maxLeaseBackoff = 100 * time.Millisecond
 )
 
-// Client is the connection of a node to a remote state store. It limits concurrent requests to
-// what the store accepts, sends them in the order of their [storage.Priority], and repeats those
-// that the store has refused for the moment. A write with an unknown outcome is never repeated:
-// the caller must use [storage.Settle].
+// Client is the connection of a node to a remote state store. It limits concurrent requests to the
+// number that the store accepts, sends them in the order of their [storage.Priority], and retries
+// requests that the store has temporarily refused. A write with an unknown outcome is never
+// retried; the caller must use [storage.Settle].
 type Client struct {
 	store storage.RecordStore
 	slots limiter
@@ -39,8 +39,8 @@ func NewClient(store storage.RecordStore) *Client {
 // Congested reports whether requests have recently waited because the store throttles.
 func (c *Client) Congested() bool { return c.slots.congested() }
 
-// send sends a request until the store carries it out, refuses it permanently, or the attempts are
-// used up. The request keeps its slot between attempts, which slows the node down further while
+// send sends a request until the store executes it or refuses it permanently, or until the attempts
+// are used up. The request keeps its slot between attempts, which slows the node down further while
 // the store throttles.
 func send[R any](ctx context.Context, c *Client, op, key string, request func() (R, error)) (result R, err error) {
 	priority, round, longest := storage.PriorityOf(ctx), 0, maxLeaseBackoff

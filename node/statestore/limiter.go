@@ -12,8 +12,8 @@ import (
 // maxConcurrency is the limit for concurrent requests while the store does not throttle.
 const maxConcurrency = 256
 
-// turns has for each priority how often a waiting request is passed over before it is served, so
-// that a long backlog slows down lower priorities without stopping them.
+// turns holds, for each priority, how often a waiting request is skipped before it is served, so
+// that a long backlog slows down lower priorities without starving them.
 var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityCreate: 1, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
 
 // limiter limits the concurrent requests to a store. The limit is halved when the store throttles,
@@ -22,7 +22,8 @@ type limiter struct {
 	mu     sync.Mutex
 	limit  float64
 	active int
-	// round counts reductions of the limit. Requests sent before a reduction cause no further one.
+	// round counts reductions of the limit. Requests sent before a reduction cause no further
+	// reduction.
 	round  int
 	queues [len(turns)]queue
 	// backlog is when requests last waited while the limit was reduced.
@@ -33,7 +34,8 @@ type limiter struct {
 type queue struct {
 	waiting list.List
 	passed  int
-	// handovers wait in the queue of storage.PriorityNormal, and get every second of its slots.
+	// handovers wait in the queue of storage.PriorityNormal, and get every other slot of that
+	// queue.
 	handovers    list.List
 	handoverLast bool
 }

@@ -21,12 +21,12 @@ import (
 	"godwit/transfer/locator"
 )
 
-// leaseWatch is for how long leases are watched before a state store counts as
-// unused: longer than the 15 s after which other nodes give a lease up.
+// leaseWatch is how long leases are watched before a state store counts as unused. It is longer
+// than the 15 s after which other nodes consider a lease expired.
 const leaseWatch = 16 * time.Second
 
-// withRecords opens the state store of a configuration. One that is a folder must
-// be there, unless it is to be made.
+// withRecords opens the state store of a configuration. A store in a folder must already exist
+// unless make is set.
 func withRecords(cfg config.Config, make bool, use func(config.Config, config.StateStore, storage.RecordStore) error) error {
 	cfg, err := cfg.Validate()
 	if err != nil {
@@ -52,7 +52,8 @@ func withRecords(cfg config.Config, make bool, use func(config.Config, config.St
 	return err
 }
 
-// OpenError tells a store that has failed from one that is configured wrongly.
+// OpenError converts an error from opening a store, and distinguishes a failed store from a
+// misconfigured store.
 func OpenError(err error) error {
 	if storage.KindOf(err) != "" {
 		return record.StoreError(err)
@@ -70,8 +71,8 @@ func Export(ctx context.Context, cfg config.Config, w io.Writer) (out maintenanc
 	return out, err
 }
 
-// Import puts a copy back into a configuration's state store; see
-// [maintenance.Import]. The store is probed before.
+// Import restores a copy into a configuration's state store; see [maintenance.Import]. It probes
+// the store first.
 func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace bool) (out maintenance.Summary, err error) {
 	err = withRecords(cfg, true, func(_ config.Config, _ config.StateStore, records storage.RecordStore) error {
 		if err := CheckReliable(ctx, records); err != nil {
@@ -83,9 +84,9 @@ func Import(ctx context.Context, cfg config.Config, r io.ReadSeeker, replace boo
 	return out, err
 }
 
-// Check reads all records of a configuration's state store and looks for what
-// transfers have left behind below its file roots, in the buckets that records name
-// and in these buckets; see [maintenance.Check].
+// Check reads all records of a configuration's state store, and searches for leftovers of transfers
+// below the file roots, in the buckets that records name and in the given buckets; see
+// [maintenance.Check].
 func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unclaimed bool) (out maintenance.Report, err error) {
 	err = withRecords(cfg, false, func(cfg config.Config, at config.StateStore, records storage.RecordStore) error {
 		check := maintenance.CheckConfig{Records: records, Pages: at.Pages(records), Spool: at.Spool(), Repair: repair, Unclaimed: unclaimed}
@@ -93,7 +94,7 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		if err != nil {
 			return err
 		}
-		// The key of the data folder need not be that of another folder's store.
+		// The key in the data folder may not be the key of a store in a different folder.
 		guess := &guessedKey{sealer: sealer}
 		if check.Sealer = guess; cfg.SecretsKeyFile != "" || at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil {
 			check.Sealer = sealer
@@ -113,8 +114,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 	return out, err
 }
 
-// guessedKey opens secrets with a key that may be another one than theirs, and counts
-// those that it says nothing about.
+// guessedKey opens secrets with a key that may be the wrong one, and counts the secrets that it
+// cannot check.
 type guessedKey struct {
 	sealer *secret.Sealer
 	unread int
@@ -129,7 +130,7 @@ func (g *guessedKey) Open(name string, sealed []byte) ([]byte, error) {
 	return g.sealer.Open(name, sealed)
 }
 
-// addPlaces opens the stores in which a check looks for what was left behind.
+// addPlaces opens the stores in which a check searches for leftovers.
 func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.StateStore, buckets []string) error {
 	objects, err := at.OpenObjects(storage.NewBufferPool(int64(config.MinMemoryBudget)))
 	if err != nil {
@@ -172,7 +173,7 @@ func addPlaces(check *maintenance.CheckConfig, cfg config.Config, at config.Stat
 	return nil
 }
 
-// sealerIfAny is the sealer of a configuration, nil where there is no key yet.
+// sealerIfAny returns the sealer of a configuration, or nil if there is no key yet.
 func sealerIfAny(cfg config.Config) (*secret.Sealer, error) {
 	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
 	if err != nil {

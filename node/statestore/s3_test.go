@@ -12,8 +12,8 @@ import (
 	"godwit/storage/s3"
 )
 
-// TestTemporaryErrorsOfS3 checks for which responses a node waits, for records and for the objects
-// that it reaches with the same credentials.
+// TestTemporaryErrorsOfS3 checks which S3 responses make a node wait, both for records and for the
+// objects that the node accesses with the same credentials.
 func TestTemporaryErrorsOfS3(t *testing.T) {
 	for code, tc := range map[string]struct {
 		status    int

@@ -20,11 +20,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxDepth bounds how deep messages nest; those of the API need five levels.
+// maxDepth bounds the nesting of messages. The API's messages need five levels.
 const maxDepth = 32
 
-// valueCodes are the codes of fields whose wrong values have a name of their
-// own; all others are request.json.
+// valueCodes are the error codes of fields that have a specific code for invalid values. All other
+// fields use request.json.
 var valueCodes = map[protoreflect.FullName]errcode.Code{
 	"godwit.v1.Transfer.expected_size":           errcode.SizeInvalid,
 	"godwit.v1.Transfer.part_size":               errcode.PartSize,
@@ -41,9 +41,9 @@ var valueCodes = map[protoreflect.FullName]errcode.Code{
 	"godwit.v1.ReadTransferRequest.offset":       errcode.SizeInvalid,
 }
 
-// Check tells whether data is one JSON object that fits the message md
-// exactly: protojson would accept numbers written in odd ways, and its errors
-// repeat values. What is refused here is named by its field, never by its value.
+// Check checks that data is one JSON object that exactly fits the message md. protojson alone would
+// accept numbers in odd notations, and its errors contain values. The errors of Check name the
+// field, never its value.
 func Check(data []byte, md protoreflect.MessageDescriptor) *errcode.Error {
 	switch {
 	case len(data) == 0:
@@ -211,7 +211,7 @@ func (c *checker) value(fd protoreflect.FieldDescriptor, token json.Token, path 
 	return nil
 }
 
-// scalar returns what the value should have been, or "" when it is right.
+// scalar returns a description of the expected value, or "" if the value is valid.
 func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 	text, isString := token.(string)
 	switch fd.Kind() {
@@ -249,7 +249,7 @@ func scalar(fd protoreflect.FieldDescriptor, token json.Token) string {
 	return ""
 }
 
-// wellKnown tells the messages that JSON writes as a string.
+// wellKnown reports whether a field is a message that JSON writes as a string.
 func wellKnown(fd protoreflect.FieldDescriptor) bool {
 	return isDuration(fd) || isFieldMask(fd) || fd.Message().FullName() == "google.protobuf.Timestamp"
 }
@@ -274,8 +274,8 @@ func isDuration(fd protoreflect.FieldDescriptor) bool {
 // durationPattern is how the JSON mapping of protobuf writes a duration.
 var durationPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]{1,9})?s$`) })
 
-// duration accepts seconds with an s. Eleven digits of them are more than any
-// field takes.
+// duration accepts a number of seconds followed by "s". Eleven digits are more than any field
+// accepts.
 func duration(token json.Token) string {
 	if text, isString := token.(string); !isString || !durationPattern().MatchString(text) {
 		return "seconds with an s, such as 3600s"
@@ -314,7 +314,7 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// shown makes an unknown key safe to repeat.
+// shown makes an unknown key safe to include in an error.
 func shown(key string) string {
 	const most = 40
 	if len(key) > most {

@@ -8,7 +8,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// FuzzCheckJSON: what the checker lets pass, protojson reads, and without loss.
+// FuzzCheckJSON checks that protojson reads, without loss, everything that the checker accepts.
 func FuzzCheckJSON(f *testing.F) {
 	f.Add([]byte(`{"transfer":{"id":"t1","source":{"url":"https://example.com/f"},"headers":[{"name":"Accept","value":"*/*"}],"labels":{"team":"a"}},"start":false}`))
 	f.Add([]byte(`{"transfer":{"labels":{"a":"b"},"retries":null,"mirrors":[{}],"createTime":"2026-01-01T00:00:00Z"}}`))

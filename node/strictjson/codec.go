@@ -12,10 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Codec is JSON as the API promises it, under a name for Connect: fields that have
-// their default value are written out, and unknown fields are refused. Requests have
-// passed [Check] before, which names what is wrong, except the messages of a stream
-// of a client.
+// Codec is the API's JSON codec, and its value is the codec's name for Connect. Fields with default
+// values are written, and unknown fields are refused. Except for the messages of client streams,
+// requests have already passed [Check], which names the fault.
 type Codec string
 
 // Name implements [connect.Codec].
@@ -31,7 +30,7 @@ func (Codec) Marshal(message any) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("marshal %T: %w", message, err)
 	}
-	// protojson adds random spaces so that nobody relies on its layout.
+	// protojson adds random spaces so that callers cannot rely on its layout.
 	var out bytes.Buffer
 	if err := json.Compact(&out, raw); err != nil {
 		return nil, fmt.Errorf("marshal %T: %w", message, err)

@@ -1,3 +1,3 @@
-// Package strictjson is the JSON of the API's messages. It refuses what protojson would
-// guess at, and names the field that is wrong, never its value.
+// Package strictjson implements the JSON encoding of the API's messages. It refuses input that
+// protojson would guess at, and its errors name the invalid field, never its value.
 package strictjson

@@ -23,8 +23,8 @@ const (
 	bindingIDBytes = 6
 )
 
-// CreateBinding creates a binding in the namespace ns, or for the cluster if the role says so. The id
-// follows from the content, so the call is idempotent.
+// CreateBinding creates a binding in the namespace ns, or for the cluster if the role is a cluster
+// role. The id is derived from the content, so the call is idempotent.
 func (r *Registry) CreateBinding(ctx context.Context, ns string, wanted *pb.Binding) (*pb.Binding, error) {
 	grant, err := newGrant(ns, Role(wanted.GetRole()), errcode.BindingInvalid)
 	if err != nil {

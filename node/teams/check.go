@@ -9,10 +9,10 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// expiryWarning is how long before its end a token is reported.
+// expiryWarning is how long before its expiry a token is reported.
 const expiryWarning = 7 * 24 * time.Hour
 
-// Problems returns what does not fit between a record and the configuration of a node, and the tokens
+// Problems returns the conflicts between a record and the configuration of a node, and the tokens
 // that expire soon. Only Roots, HasCommand and HasIssuer of the configuration are used.
 func Problems(cfg Config, m *recordpb.Teams, now time.Time) []string {
 	var problems []string

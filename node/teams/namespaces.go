@@ -38,7 +38,8 @@ func NotFound(name string) *errcode.Error {
 	return errcode.Errorf(errcode.NamespaceNotFound, "namespace %s does not exist, or the token may not use it", name)
 }
 
-// findNamespace returns an entry of m, or for the default namespace possibly a new one.
+// findNamespace returns the entry of m for a namespace. For the default namespace the entry may be
+// new.
 func findNamespace(m *recordpb.Teams, name string) (*recordpb.Namespace, error) {
 	if e := namespace.CheckName(name); e != nil {
 		return nil, e
@@ -54,8 +55,8 @@ func findNamespace(m *recordpb.Teams, name string) (*recordpb.Namespace, error) 
 	return nil, NotFound(name)
 }
 
-// CreateNamespace creates a namespace and its roots. It is idempotent by name. All nodes must know
-// namespaces, because older ones would show the records of a namespace to everybody.
+// CreateNamespace creates a namespace and its roots. It is idempotent by name. All nodes must
+// support namespaces, because older nodes would show the records of a namespace to every caller.
 func (r *Registry) CreateNamespace(ctx context.Context, wanted *pb.Namespace) (*pb.Namespace, error) {
 	if e := namespace.CheckName(wanted.GetName()); e != nil {
 		return nil, e

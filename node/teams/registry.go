@@ -1,8 +1,8 @@
 // Package teams keeps the namespaces, tokens and bindings of a cluster.
 //
 // They are one record in the state store, of which each node has a copy. The node that changes the
-// record tells the others. Because that message can be lost, a node also reads the record again
-// while its copy is in use. A node that nobody calls reads nothing.
+// record notifies the other nodes. Because that message can be lost, a node also rereads the record
+// while its copy is in use. A node that gets no calls reads nothing.
 package teams
 
 import (
@@ -30,9 +30,10 @@ const (
 	maxAge     = 7 * time.Second
 	// outageAge is how long a copy is trusted while the state store is unavailable.
 	outageAge = 5 * time.Minute
-	// settingsAge is refreshAge for the settings of namespaces.
+	// settingsAge is the equivalent of refreshAge for the settings of namespaces.
 	settingsAge = time.Minute
-	// minInterval is the least time between two reads that callers cause, for example with unknown tokens.
+	// minInterval is the minimum time between two reads that callers trigger, for example with
+	// unknown tokens.
 	minInterval = time.Second
 	// patience is how long calls wait for a read while there is a copy to fall back on.
 	patience = 2 * time.Second
@@ -69,7 +70,7 @@ type Registry struct {
 	cancel     context.CancelFunc
 
 	mu sync.Mutex
-	// last is the latest refresh, and failed the time at which the latest finished one failed.
+	// last is the latest refresh. failed is the time at which the latest finished refresh failed.
 	last   *refresh
 	failed time.Time
 }
@@ -157,8 +158,8 @@ func (r *Registry) change(ctx context.Context, change func(*recordpb.Teams) erro
 	return nil
 }
 
-// startRefresh returns the refresh that is running or very recent, or starts one. Failing reports
-// whether the store has failed a moment ago.
+// startRefresh returns the running or very recent refresh, or starts a new one. The result failing
+// reports whether the store failed a moment ago.
 func (r *Registry) startRefresh() (f *refresh, failing bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -189,12 +190,13 @@ func (r *Registry) noteResult(err error) {
 	r.failed = time.Now()
 }
 
-// Current returns a copy that is recent enough to check credentials. While the copy is in use, that
-// takes no request to the store. It fails if the store has been unavailable for five minutes.
+// Current returns a copy that is recent enough to check credentials. While the copy is in regular
+// use, Current needs no request to the store. It fails if the store has been unavailable for five
+// minutes.
 func (r *Registry) Current(ctx context.Context) (*Snapshot, error) { return r.notOlder(ctx, maxAge) }
 
-// Latest is Current for a caller that has not found what it was looking for: the copy is at most a
-// second old.
+// Latest is like Current, but the copy is at most a second old. It is for a caller whose lookup has
+// found nothing.
 func (r *Registry) Latest(ctx context.Context) (*Snapshot, error) {
 	return r.notOlder(ctx, minInterval)
 }

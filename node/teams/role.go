@@ -7,11 +7,11 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// Role names a set of rights. Package auth says which.
+// Role names a set of rights, which package auth defines.
 type Role string
 
-// Viewer, Writer and Admin are roles in one namespace. The others hold for the cluster. Root cannot be
-// given: it is the role of the tokens in the node's token file.
+// Viewer, Writer and Admin are roles in one namespace. The other roles apply to the cluster. Root
+// cannot be granted; it is the role of the tokens in the node's token file.
 const (
 	Viewer   Role = "viewer"
 	Writer   Role = "writer"
@@ -24,7 +24,7 @@ const (
 // Anonymous is the name of callers of a node without authentication.
 const Anonymous = "api"
 
-// OfCluster reports whether a role holds for the cluster instead of one namespace.
+// OfCluster reports whether a role applies to the cluster instead of one namespace.
 func (r Role) OfCluster() bool { return r == Monitor || r == Operator || r == Root }
 
 // Grant is a role in a namespace. The namespace is empty for roles of the cluster.
@@ -58,13 +58,15 @@ func newGrant(ns string, role Role, code errcode.Code) (Grant, error) {
 
 // Scope selects tokens and bindings.
 type Scope struct {
-	// Namespace selects those of one namespace; "" selects those of all.
+	// Namespace selects the tokens and bindings of one namespace; "" selects all namespaces.
 	Namespace string
-	// Cluster adds those of the cluster, which count as part of the default namespace.
+	// Cluster adds the tokens and bindings of the cluster, which count as part of the default
+	// namespace.
 	Cluster bool
 }
 
-// includes reports whether a scope has a token or a binding of a namespace, "" for the cluster.
+// includes reports whether the scope covers the tokens and bindings of the namespace ns; "" means
+// the cluster.
 func (s Scope) includes(ns string) bool {
 	return (ns != "" || s.Cluster) && (s.Namespace == "" || s.Namespace == home(ns))
 }

@@ -42,8 +42,9 @@ func (r *Registry) claimRoots(m *recordpb.Teams, n *recordpb.Namespace) error {
 	return nil
 }
 
-// checkRoots checks that the roots of a namespace lie within the node's, and that they overlap with
-// none of another namespace. Both must hold for the paths as written and with symbolic links resolved.
+// checkRoots checks that the roots of a namespace are within the node's roots, and do not overlap
+// the roots of another namespace. Both conditions must hold for the paths as written and with
+// symbolic links resolved.
 func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) error {
 	for _, root := range n.GetRoots() {
 		resolved := resolve(root)
@@ -61,7 +62,7 @@ func checkRoots(nodeRoots []string, m *recordpb.Teams, n *recordpb.Namespace) er
 	return nil
 }
 
-// contains reports whether a path is a folder or lies below it.
+// contains reports whether path is folder or is below folder.
 func contains(folder, path string) bool {
 	rel, err := filepath.Rel(folder, path)
 	return err == nil && filepath.IsLocal(rel)

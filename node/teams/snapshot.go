@@ -58,7 +58,7 @@ func (s *Snapshot) Lookup(name string) (namespace.Settings, bool) {
 	return s.settings[i], true
 }
 
-// Token returns whom a bearer token identifies, also after it has expired, and false if the token is
+// Token returns the identity of a bearer token, even an expired token, and false if the token is
 // unknown.
 func (s *Snapshot) Token(secret string) (Identity, bool) {
 	t, found := s.tokens[string(hash(secret))]
@@ -78,7 +78,7 @@ func hash(secret string) []byte {
 	return sum[:]
 }
 
-// Grants returns what the bindings give to a subject of an issuer.
+// Grants returns the roles that the bindings grant to a subject of an issuer.
 func (s *Snapshot) Grants(issuer, subject string, groups []string) []Grant {
 	var grants []Grant
 	for _, b := range s.record.GetBindings() {
@@ -90,7 +90,7 @@ func (s *Snapshot) Grants(issuer, subject string, groups []string) []Grant {
 }
 
 // match reports whether all of text matches a pattern in which * stands for any text. Unlike in
-// path.Match, that includes slashes, which the subjects of CI jobs contain.
+// path.Match, * also matches slashes, which occur in the subjects of CI jobs.
 func match(pattern, text string) bool {
 	literals := strings.Split(pattern, "*")
 	if len(literals) == 1 {

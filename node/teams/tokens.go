@@ -20,7 +20,8 @@ import (
 const TokenPrefix = "gwt_"
 
 const (
-	// maxTokens is the limit for each namespace, maxTokenName that of a name in bytes.
+	// maxTokens is the limit on tokens per namespace. maxTokenName is the length limit of a name in
+	// bytes.
 	maxTokens    = 100
 	maxTokenName = 64
 )
@@ -38,8 +39,8 @@ func checkTokenName(name string) error {
 	return nil
 }
 
-// CreateToken creates a token in the namespace ns, or for the cluster if the role says so. The
-// result has the secret, which cannot be read again. Creator is the name of the caller.
+// CreateToken creates a token in the namespace ns, or for the cluster if the role is a cluster
+// role. The result has the secret, which cannot be read again. Creator is the name of the caller.
 func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.CreateTokenRequest) (*pb.Token, error) {
 	if err := checkTokenName(req.GetName()); err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func addToken(m *recordpb.Teams, token *recordpb.Token, now time.Time) error {
 	return nil
 }
 
-// RevokeToken removes the token of a name from a scope, which names a namespace.
+// RevokeToken removes the named token from a scope. The scope must name a namespace.
 func (r *Registry) RevokeToken(ctx context.Context, scope Scope, name string) error {
 	if err := checkTokenName(name); err != nil {
 		return err

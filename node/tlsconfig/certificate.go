@@ -1,4 +1,4 @@
-// Package tlsconfig says how a node speaks TLS with callers and with other nodes.
+// Package tlsconfig provides a node's TLS configuration for API callers and for other nodes.
 package tlsconfig
 
 import (
@@ -20,7 +20,7 @@ type Certificate struct {
 	current atomic.Pointer[tls.Certificate]
 }
 
-// Load returns nil when the configuration has none.
+// Load loads the certificate of a configuration. It returns nil if the configuration has none.
 func Load(cfg config.Config) (*Certificate, error) {
 	if cfg.TLSCert == "" {
 		return nil, nil
@@ -45,9 +45,9 @@ func (c *Certificate) Reload() error {
 	return nil
 }
 
-// ForCallers is what the API speaks: TLS 1.2 or newer. When there is an
-// authority for clients' certificates, one that is shown must come from it; that
-// one is shown is for the API to ask, because whoever probes a node has none.
+// ForCallers returns the TLS configuration of the API, which requires TLS 1.2 or newer. If there is
+// a CA for clients, a presented certificate must come from that CA. The API, not the handshake,
+// requires a certificate, because health probes have none.
 func (c *Certificate) ForCallers() (*tls.Config, error) {
 	out := &tls.Config{
 		MinVersion: tls.VersionTLS12,
@@ -78,8 +78,9 @@ func (c *Certificate) authority() (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// ForNodes is for both sides of a connection between nodes: each shows a
-// certificate of the authority. Without one it is nil, and they speak in the clear.
+// ForNodes returns the TLS configuration for both sides of a connection between nodes, each of
+// which presents a certificate from the CA. Without a CA it returns nil, and connections are not
+// encrypted.
 func (c *Certificate) ForNodes() (*tls.Config, error) {
 	if c == nil || c.cfg.TLSCA == "" {
 		return nil, nil
@@ -101,8 +102,8 @@ func (c *Certificate) ForNodes() (*tls.Config, error) {
 	}, nil
 }
 
-// isNode tells the certificate of a node, which is for both sides, from that of
-// somebody who calls the API: they have the same authority.
+// isNode reports whether a certificate belongs to a node, not to an API client. Both come from the
+// same CA, but a node's certificate is valid for both sides of a connection.
 func isNode(c *x509.Certificate) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)

@@ -13,7 +13,8 @@ import (
 	"godwit/node/peers"
 )
 
-// peerConfigOf is what a node with these files speaks with others.
+// peerConfigOf returns the TLS configuration with which a node with these files talks to other
+// nodes.
 func peerConfigOf(t *testing.T, made certs.Bundle, cert, key string) *tls.Config {
 	t.Helper()
 	c, err := Load(config.Config{TLSCert: made.Path(cert), TLSKey: made.Path(key), TLSCA: made.Path(certs.AuthorityCert)})
@@ -27,7 +28,7 @@ func peerConfigOf(t *testing.T, made certs.Bundle, cert, key string) *tls.Config
 	return config
 }
 
-// TestNodesKnowEachOtherByCertificate asks a node as others would.
+// TestNodesKnowEachOtherByCertificate calls a node as other nodes would.
 func TestNodesKnowEachOtherByCertificate(t *testing.T) {
 	ours, theirs := t.TempDir()+"/ours", t.TempDir()+"/theirs"
 	configs := map[string]*tls.Config{}

@@ -7,9 +7,10 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// What a transfer has besides its request: whom it asks, and whom it tells.
+// This file converts the parts of a transfer besides its request, such as its resolver and its
+// notifications.
 
-// fillAfter sets what is shown of it: of a webhook never the secret.
+// fillAfter sets these parts in a message. It never includes the secret of a webhook.
 func fillAfter(m *pb.Transfer, st *transfer.State) {
 	spec := &st.Spec
 	m.Notifications = fromNotifications(spec.Notifications)

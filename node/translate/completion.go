@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// ToCompletionSpec reads and checks what a user asks for. An empty id and an
-// empty secret of a webhook are made; made is that secret, or "".
+// ToCompletionSpec reads and checks a requested completion group. An empty id and an empty webhook
+// secret are generated; made is the generated secret, or "".
 func (n Names) ToCompletionSpec(m *pb.CompletionGroup) (spec completion.Spec, made string, e *errcode.Error) {
 	if m == nil {
 		return spec, "", Missing("completionGroup")
@@ -91,7 +91,7 @@ func (n Names) toTaskSpec(m *pb.CompletionGroup, group string) (*task.Spec, stri
 	return &spec, made, taskField(e)
 }
 
-// taskField names a field of a task as a request calls it.
+// taskField renames the field of an error about a task to its name in the request.
 func taskField(e *errcode.Error) *errcode.Error {
 	if e == nil {
 		return nil
@@ -105,7 +105,7 @@ func taskField(e *errcode.Error) *errcode.Error {
 	return WithField(&named, templateParent)
 }
 
-// oneTask refuses a second task; the field is the one that is too much.
+// oneTask refuses a second task. The error names the extra field.
 func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	field := ""
 	switch {
@@ -122,24 +122,24 @@ func oneTask(m *pb.CompletionGroup) *errcode.Error {
 	}
 }
 
-// secretSize is how many random bytes a secret of ours has.
+// secretSize is the number of random bytes in a generated secret.
 const secretSize = 32
 
-// NewSecret makes a key as Standard Webhooks writes it.
+// NewSecret generates a secret in the format of Standard Webhooks.
 func NewSecret() string {
 	key := make([]byte, secretSize)
 	_, _ = rand.Read(key) // it never fails
 	return task.NewSecret(key)
 }
 
-// CompletionField names a field as a request to create a completion group calls
-// it.
+// CompletionField renames the field of an error to its path in a request that creates a completion
+// group.
 func CompletionField(e *errcode.Error) *errcode.Error {
 	return fieldOf(e, (*pb.CompletionGroup)(nil), "completionGroup", nil)
 }
 
-// ToCompletion shows a completion group to users. The secret of its webhook is
-// left out, URLs lose what may be secret.
+// ToCompletion returns the API message for a completion group. It omits the secret of the webhook
+// and redacts URLs.
 func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	st, spec := &c.State, &c.State.Spec
 	m := &pb.CompletionGroup{
@@ -175,7 +175,7 @@ func ToCompletion(c actors.Completion) *pb.CompletionGroup {
 	return m
 }
 
-// showTask fills in which of the three the group's task is.
+// showTask sets the field for the kind of the group's task, which is one of three.
 func showTask(m *pb.CompletionGroup, spec *task.Spec) {
 	if spec == nil {
 		return

@@ -1,6 +1,5 @@
-// Package translate turns messages of the API into values of the engine, and back.
+// Package translate converts API messages to values of the engine, and back.
 //
-// It refuses what a value cannot express, and names the field as the request calls it. It
-// never shows a secret: request headers and bodies are left out, URLs lose their query and
-// userinfo.
+// It refuses input that a value cannot express, and names the field as in the request. It never
+// reveals a secret: request headers and bodies are omitted, and URLs lose their query and userinfo.
 package translate

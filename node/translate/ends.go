@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// directionOf returns the direction that a request names, or else the one for its destination.
+// directionOf returns the direction that a request names, or else the direction that its
+// destination implies.
 func directionOf(m *pb.Transfer) request.Direction {
 	return request.Direction(Word(m.GetDirection(), string(request.DirectionTo(m.GetDestination().GetUrl()))))
 }
@@ -20,8 +21,8 @@ type connection interface {
 
 func hasConnection(c connection) bool { return len(c.GetHeaders()) > 0 || c.GetNetwork() != nil }
 
-// readEnds sets the headers and network settings of source and destination. Those of the transfer
-// itself are accepted only where there is no doubt which server they are for.
+// readEnds sets the headers and network settings of source and destination. Settings on the
+// transfer itself are accepted only if it is unambiguous which server they are for.
 func readEnds(m *pb.Transfer, spec *request.Spec) (e *errcode.Error) {
 	if e := refuseConnections(m); e != nil {
 		return e

@@ -31,7 +31,8 @@ func ToLocation(m *pb.Endpoint, field string) (backend.Location, *errcode.Error)
 	return at, WithField(e, field+".")
 }
 
-// EntryMessage returns the message for an entry of a listing. Failure concerns this entry, or is nil.
+// EntryMessage returns the message for an entry of a listing. The argument failure is the error for
+// this entry, or nil.
 func EntryMessage(info backend.Info, failure error) *pb.Entry {
 	m := &pb.Entry{Path: validText(info.Path), Dir: info.Dir}
 	if !utf8.ValidString(info.Path) {

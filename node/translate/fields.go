@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// refuseOutputOnly refuses fields that only the server sets. Parent is where the
-// message stands in the request.
+// refuseOutputOnly refuses fields that only the server sets. Parent is the path of the message in
+// the request.
 func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name) *errcode.Error {
 	msg := m.ProtoReflect()
 	for _, name := range names {
@@ -26,13 +26,12 @@ func refuseOutputOnly(m proto.Message, parent string, names ...protoreflect.Name
 	return nil
 }
 
-// Missing is the error of a message that a request must have.
+// Missing returns the error for a required message that a request lacks.
 func Missing(field string) *errcode.Error {
 	return &errcode.Error{Code: errcode.JSON, Field: field, Message: "is required"}
 }
 
-// knownWord refuses a number of an enumeration that has no name; such come in
-// binary messages only.
+// knownWord refuses an enum number that has no name. Such numbers occur only in binary messages.
 func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 	if value.Number() != 0 && !Named(value) {
 		return &errcode.Error{Code: errcode.Enum, Field: field, Message: "unknown value"}
@@ -40,8 +39,8 @@ func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 	return nil
 }
 
-// fieldOf names the field of a failure as the message m, which stands at parent,
-// calls it. Elsewhere holds those that lie deeper, or are called otherwise.
+// fieldOf renames the field of an error to its path in the message m, which is at parent. The map
+// elsewhere has the paths of fields that are nested deeper or named differently.
 func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[string]string) *errcode.Error {
 	if e == nil || e.Field == "" {
 		return e
@@ -60,7 +59,7 @@ func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[str
 	return &renamed
 }
 
-// warnings returns the list that has a warning, which may be nil.
+// warnings returns a list with the warning w, which may be nil.
 func warnings(w *errcode.Error) []*pb.Error {
 	if w == nil {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// Finished renders what a background task is told: the completion group as the
-// API shows it, with all its members under "transfers".
+// Finished renders the input of a background task: the completion group as the API returns it, with
+// all its members under "transfers".
 func Finished(c actors.Completion, members [][]byte) ([]byte, error) {
 	codec := strictjson.Codec("json")
 	group, err := codec.Marshal(ToCompletion(c))
@@ -27,8 +27,8 @@ func FinishedMember(member *record.Snapshot) ([]byte, error) {
 	return strictjson.Codec("json").Marshal(ToMessage(member))
 }
 
-// FinishedSummary is Finished without the members; "transfersUrl" is where they are
-// asked for, page by page. Address is the URL of the API.
+// FinishedSummary is like Finished, but omits the members. "transfersUrl" is the URL at which they
+// can be listed page by page. Address is the URL of the API.
 func FinishedSummary(c actors.Completion, address string) ([]byte, error) {
 	codec := strictjson.Codec("json")
 	group, err := codec.Marshal(ToCompletion(c))

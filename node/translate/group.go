@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// ToGroupSpec reads and checks what a user asks for.
+// ToGroupSpec reads and checks a requested group.
 func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	if m == nil {
 		return group.Spec{}, Missing("group")
@@ -27,13 +27,12 @@ func ToGroupSpec(m *pb.Group) (group.Spec, *errcode.Error) {
 	return spec, GroupField(e)
 }
 
-// GroupField names a field as a request to create a group calls it.
+// GroupField renames the field of an error to its path in a request that creates a group.
 func GroupField(e *errcode.Error) *errcode.Error {
 	return fieldOf(e, (*pb.Group)(nil), "group", map[string]string{"id": "name"})
 }
 
-// ToGroupChange reads what a user wants changed, and checks it as the settings
-// of a new group.
+// ToGroupChange reads the requested changes, and checks them like the settings of a new group.
 func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 	if e := knownWord(m.GetBehavior(), "behavior"); e != nil {
 		return group.Change{}, e
@@ -54,7 +53,7 @@ func ToGroupChange(m *pb.UpdateGroupRequest) (group.Change, *errcode.Error) {
 	return change, nil
 }
 
-// ToMove reads where a member goes.
+// ToMove reads the new position of a member.
 func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	if e := request.CheckID(m.GetId()); e != nil {
 		return group.Move{}, e
@@ -80,7 +79,7 @@ func ToMove(m *pb.MoveTransferRequest) (group.Move, *errcode.Error) {
 	return move, e
 }
 
-// ToGroup shows a group to users.
+// ToGroup returns the API message for a group.
 func ToGroup(g actors.Group) *pb.Group {
 	spec := g.State.Spec
 	return &pb.Group{

@@ -19,7 +19,7 @@ func ToHook(m *pb.Webhook, field string) (task.Spec, *errcode.Error) {
 	return spec, e
 }
 
-// ofTasksOnly tells that a webhook has settings that others than those of tasks lack.
+// ofTasksOnly reports whether a webhook has settings that only the webhooks of tasks support.
 func ofTasksOnly(m *pb.Webhook) bool {
 	return len(m.GetHeaders()) > 0 || m.GetFormat() != 0 || m.GetSummary() || m.GetTimeout() != nil
 }

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// ToMessage shows a transfer to users. Request headers and the body are left
-// out, URLs lose what may be secret.
+// ToMessage returns the API message for a transfer. It omits request headers and the body, and
+// redacts URLs.
 func ToMessage(snap *record.Snapshot) *pb.Transfer {
 	st, spec := &snap.State, &snap.State.Spec
 	m := &pb.Transfer{
@@ -49,7 +49,7 @@ func ToMessage(snap *record.Snapshot) *pb.Transfer {
 	return m
 }
 
-// end shows one end of a transfer; it is nil for the source of a form.
+// end returns the message for one end of a transfer, or nil for the source of a form.
 func end(url string) *pb.Endpoint {
 	if url == "" {
 		return nil
@@ -57,7 +57,7 @@ func end(url string) *pb.Endpoint {
 	return &pb.Endpoint{Url: locator.ShownLocation(url)}
 }
 
-// fillOptional sets what is absent unless there is something to say.
+// fillOptional sets the optional fields that have a value.
 func fillOptional(m *pb.Transfer, snap *record.Snapshot) {
 	st, spec := &snap.State, &snap.State.Spec
 	plainOptions.Encode(m, spec)
@@ -105,7 +105,7 @@ func progress(snap *record.Snapshot) *pb.Progress {
 	st := &snap.State
 	p := &pb.Progress{
 		BytesDone: st.Done(),
-		// Of a transfer that is not running only the record knows.
+		// For a transfer that is not running, only the record has the count.
 		BytesOnWire:   max(snap.OnWire, st.OnWire),
 		Restarts:      int32(st.Restarts),
 		Generation:    int32(st.Gen.Number),
@@ -126,7 +126,7 @@ func progress(snap *record.Snapshot) *pb.Progress {
 	return p
 }
 
-// response is nil until the server answered.
+// response returns nil until the server has responded.
 func response(st *transfer.State) *pb.Response {
 	if st.Response.StatusCode == 0 {
 		return nil
@@ -147,8 +147,8 @@ func response(st *transfer.State) *pb.Response {
 	return out
 }
 
-// checksums are those of the content where known, the declared one until then;
-// nil when there is none.
+// checksums returns the checksums of the content once they are known, and the declared checksum
+// until then. It returns nil if there is none.
 func checksums(st *transfer.State) *pb.Checksums {
 	out := &pb.Checksums{Sha256: st.SHA256}
 	if out.Sha256 == "" {
@@ -173,7 +173,7 @@ func checksums(st *transfer.State) *pb.Checksums {
 	return out
 }
 
-// moment is nil for the zero time.
+// moment converts a time to a timestamp, or to nil for the zero time.
 func moment(t time.Time) *timestamppb.Timestamp {
 	if t.IsZero() {
 		return nil
@@ -181,6 +181,6 @@ func moment(t time.Time) *timestamppb.Timestamp {
 	return timestamppb.New(t)
 }
 
-// enumValue finds the value of a name; names of package transfer are those of
-// the API, so that 0 (unspecified) means a newer version wrote the record.
+// enumValue returns the enum value for a name. Package transfer uses the same names as the API, so
+// 0 (unspecified) means that a newer version wrote the record.
 func enumValue[E ~int32](values map[string]int32, name string) E { return E(values[name]) }

@@ -30,10 +30,10 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write golden files anew")
 
-// epoch is when what the tests show was made.
+// epoch is the creation time of the test data.
 var epoch = time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 
-// full is a transfer that has everything to show.
+// full returns a transfer with every visible field set.
 func full() *record.Snapshot {
 	st := transfer.State{
 		Spec: request.Spec{
@@ -72,7 +72,7 @@ func full() *record.Snapshot {
 	return &record.Snapshot{State: st, Node: "n1", Epoch: 3, ETag: "etag", InFlight: 5, OnWire: 1<<20 + 5}
 }
 
-// fullUpload is an upload that has everything to show.
+// fullUpload returns an upload with every visible field set.
 func fullUpload() *record.Snapshot {
 	st := transfer.State{
 		Spec: request.Spec{
@@ -144,8 +144,8 @@ func TestTransferAsJSON(t *testing.T) {
 	}
 }
 
-// documented is the example that the documentation of the API gives. An answer
-// must have all of it, with the same types.
+// documented is the example in the documentation of the API. A response must have all of its
+// fields, with the same types.
 const documented = `{"id":"01J","direction":"DOWNLOAD","status":"PAUSED","pauseReasons":["APPLICATION"],
  "source":{"url":""}, "destination":{"url":""}, "method":"GET",
  "progress":{"bytesDone":"0","bytesTotal":"0","bytesOnWire":"0","restarts":0,"generation":1,
@@ -244,7 +244,7 @@ func TestChecksumIsBigEndianBase64(t *testing.T) {
 	}
 }
 
-// TestSpecRoundTrip: what a user may see of a spec is what was asked for.
+// TestSpecRoundTrip checks that the visible fields of a spec equal the request.
 func TestSpecRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		in := &pb.Transfer{
@@ -276,7 +276,7 @@ func TestSpecRoundTrip(t *testing.T) {
 	})
 }
 
-// TestUploadRoundTrip: the same of what belongs to uploads.
+// TestUploadRoundTrip is like TestSpecRoundTrip for the fields of uploads.
 func TestUploadRoundTrip(t *testing.T) {
 	in := &pb.Transfer{
 		Id: "u", Direction: pb.Transfer_UPLOAD, Destination: &pb.Endpoint{Url: "https://example.com/u?CANARY"},

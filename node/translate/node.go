@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/link"
 )
 
-// ToNode shows a member to users.
+// ToNode returns the API message for a member.
 func ToNode(n actors.NodeStatus) *pb.Node {
 	m := &pb.Node{
 		Name:       n.Name,
@@ -28,7 +28,7 @@ func ToNode(n actors.NodeStatus) *pb.Node {
 	return m
 }
 
-// ToLink shows a network link to users.
+// ToLink returns the API message for a network link.
 func ToLink(l actors.LinkStatus) *pb.Link {
 	m := &pb.Link{Name: l.Name, Class: string(l.Class), Hosts: l.Hosts, Price: l.Price, DownRate: limit(l.Now.Down), UpRate: limit(l.Now.Up)}
 	if l.Budget.Limited() {
@@ -40,7 +40,7 @@ func ToLink(l actors.LinkStatus) *pb.Link {
 	return m
 }
 
-// limit is nil for a rate without one.
+// limit returns nil for an unlimited rate.
 func limit(rate int64) *int64 {
 	if rate == link.Unlimited {
 		return nil

@@ -15,14 +15,14 @@ import (
 // logChannel is the channel that every node has.
 const logChannel = "log"
 
-// Names tell which names a node's configuration has for commands that tasks run and for
-// channels of notifications; nil for none. The channel "log" is always there.
+// Names reports whether a node's configuration has a task command or a notification channel with a
+// given name. A nil function means none. The channel "log" always exists.
 type Names struct {
 	Commands, Channels func(name string) bool
 }
 
-// ToNotifications reads notifications; their texts are judged with what they
-// belong to. Parent is where they stand in the request, as a JSON path.
+// ToNotifications reads notifications. Their texts are validated later, with the object that they
+// belong to. Parent is their JSON path in the request.
 func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.Notification, *errcode.Error) {
 	var out []request.Notification
 	for i, m := range in {
@@ -44,7 +44,7 @@ func (n Names) ToNotifications(in []*pb.Notification, parent string) ([]request.
 	return out, nil
 }
 
-// fromNotifications shows them.
+// fromNotifications returns the API messages for notifications.
 func fromNotifications(in []request.Notification) []*pb.Notification {
 	var out []*pb.Notification
 	for _, n := range in {
@@ -55,8 +55,8 @@ func fromNotifications(in []request.Notification) []*pb.Notification {
 	return out
 }
 
-// toDuration is 0 for an absent duration. What does not fit is refused, because
-// it would silently become the longest one there is.
+// toDuration returns 0 for an absent duration. A duration that overflows is refused, because it
+// would silently become the maximum duration.
 func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.Error) {
 	if m == nil {
 		return 0, nil
@@ -68,7 +68,7 @@ func toDuration(m *durationpb.Duration, field string) (time.Duration, *errcode.E
 	return d, nil
 }
 
-// span is nil for no duration.
+// span returns the message for a duration, or nil if there is no duration.
 func span(d time.Duration) *durationpb.Duration {
 	if d == 0 {
 		return nil
@@ -76,7 +76,7 @@ func span(d time.Duration) *durationpb.Duration {
 	return durationpb.New(d)
 }
 
-// toTime is the zero time for an absent moment.
+// toTime returns the zero time for an absent timestamp.
 func toTime(m *timestamppb.Timestamp, field string) (time.Time, *errcode.Error) {
 	switch {
 	case m == nil:

@@ -54,7 +54,7 @@ func ToRemote(m *pb.Remote) (remote.Remote, *errcode.Error) {
 	}, refuseOutputOnly(m, "remote", "secret_kind", "error", "create_time", "update_time")
 }
 
-// FromRemote shows a remote without its secret.
+// FromRemote returns the API message for a remote, without its secret.
 func FromRemote(r remote.Remote) *pb.Remote {
 	m := &pb.Remote{
 		Name: r.Name, Url: r.Root, S3: fromS3(r.S3), ReadOnly: r.ReadOnly, User: r.User, HostKey: r.HostKey, CaCertificates: r.Authorities,

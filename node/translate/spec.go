@@ -24,8 +24,8 @@ var outputOnly = []protoreflect.Name{
 
 var plainOptions = protofield.New[request.Spec, *pb.Transfer]()
 
-// ToSpec reads what a user asks for. Values are judged by request.Normalize;
-// here is refused only what a Spec cannot express.
+// ToSpec reads a requested transfer. It refuses only input that a Spec cannot express;
+// request.Normalize validates the values.
 func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	if m == nil {
 		return request.Spec{}, Missing("transfer")
@@ -79,9 +79,8 @@ func ToSpec(m *pb.Transfer) (request.Spec, *errcode.Error) {
 	return spec, nil
 }
 
-// expressible refuses fields that have no meaning in a request, and those that
-// this version does not know how to honour: ignoring them would promise
-// something.
+// expressible refuses fields that have no meaning in a request, and fields that this version cannot
+// honour, because ignoring them would mislead the caller.
 func expressible(m *pb.Transfer) *errcode.Error {
 	if e := refuseOutputOnly(m, "transfer", outputOnly...); e != nil {
 		return e
@@ -156,8 +155,8 @@ func toNetwork(n *pb.Network) (remote.Network, *errcode.Error) {
 	return asked, network.Check(checked)
 }
 
-// specFields are the JSON paths, below the transfer, of the fields that
-// request.Normalize names otherwise.
+// specFields are the JSON paths, below the transfer, of the fields that request.Normalize names
+// differently.
 var specFields = map[string]string{
 	"source": "source.url", "destination": "destination.url", "mirrors": "mirrors.url",
 	"checksum": "checksums.sha256", "size": "expectedSize", "part_size": "partSize",
@@ -166,7 +165,7 @@ var specFields = map[string]string{
 	"form.parts": "upload.form.parts.source.url",
 }
 
-// WithField names a spec's field as it is called in a message.
+// WithField renames the field of an error from its name in a spec to its name in a message.
 func WithField(e *errcode.Error, parent string) *errcode.Error {
 	if e == nil || e.Field == "" {
 		return e
@@ -179,7 +178,7 @@ func WithField(e *errcode.Error, parent string) *errcode.Error {
 	return &named
 }
 
-// Word is the name of an enumeration's value, or otherwise for the zero value.
+// Word returns the name of an enum value. For the zero value it returns the argument otherwise.
 func Word(v protoreflect.Enum, otherwise string) string {
 	if v.Number() == 0 {
 		return otherwise
@@ -190,12 +189,12 @@ func Word(v protoreflect.Enum, otherwise string) string {
 	return ""
 }
 
-// Named tells whether a value has a name and is not the zero value.
+// Named reports whether a value has a name and is not the zero value.
 func Named(v protoreflect.Enum) bool {
 	return v.Number() != 0 && v.Descriptor().Values().ByNumber(v.Number()) != nil
 }
 
-// toDeclared is the declared digest in another algorithm than SHA-256.
+// toDeclared returns the declared digest in an algorithm other than SHA-256.
 func toDeclared(c *pb.Checksums) content.Checksum {
 	switch {
 	case c.GetSha512() != "":

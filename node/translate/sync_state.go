@@ -75,7 +75,7 @@ func ToSyncFailures(ns string, failures []tree.Failure) (all []*pb.SyncFailure) 
 	return all
 }
 
-// entryPath returns a path of a report, in which the root is a folder that may have failed.
+// entryPath returns a path for a report. The root is shown as a folder, because it can fail too.
 func entryPath(path string) string { return validText(cmp.Or(path, "./")) }
 
 // entryError is ErrorMessage for an error that may quote a name from a listing.
@@ -129,7 +129,8 @@ func syncSettings(spec *tree.Spec) *pb.Sync {
 	return m
 }
 
-// ToSyncEntry returns the message for an entry of a report, whose outcome is that of the reported run.
+// ToSyncEntry returns the message for an entry of a report, with the entry's outcome in the
+// reported run.
 func ToSyncEntry(ns string, e *tree.Entry) *pb.SyncEntry {
 	m := &pb.SyncEntry{
 		Path: entryPath(e.Path), Size: e.Size(), Pending: e.Action != tree.NoAction,

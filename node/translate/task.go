@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// ToTask shows a task to users: where it goes, but no secret and no query.
+// ToTask returns the API message for a task. It includes the target, but no secret and no query.
 func ToTask(t actors.Task) *pb.Task {
 	st := t.State
 	ns, id := namespace.Split(st.ID)
@@ -56,7 +56,7 @@ func taskStatus(p task.Phase) pb.Task_Status {
 	return enumValue[pb.Task_Status](pb.Task_Status_value, string(p))
 }
 
-// taskTarget is where a task goes; a submit has no such place.
+// taskTarget returns the target of a task. A submit task has none.
 func taskTarget(spec task.Spec) string {
 	switch spec.Kind {
 	case task.Webhook:

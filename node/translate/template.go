@@ -11,14 +11,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// templateParent is where the template stands in a request.
+// templateParent is the path of the template in a request.
 const templateParent = "completionGroup.submit.transfer."
 
 // memberDestination is how a template names the whole destination of a member.
 const memberDestination = "{destination}"
 
-// toTemplate reads the transfer that is made of each member. It is judged with
-// the task. Group is the completion group whose members they are.
+// toTemplate reads the template from which a transfer is created for each member. The template is
+// validated with the task. Group is the members' completion group.
 func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	switch joins := m.GetCompletionGroup(); {
 	case m == nil:
@@ -41,14 +41,15 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	return &spec, nil
 }
 
-// templateField is for failures that name the transfer as their parent.
+// templateField moves the field of an error from below "transfer." to below the template.
 func templateField(e *errcode.Error) *errcode.Error {
 	inner := *e
 	inner.Field = templateParent + strings.TrimPrefix(e.Field, "transfer.")
 	return &inner
 }
 
-// fromTemplate shows a template as it was asked for, without what may be secret.
+// fromTemplate returns the API message for a template as it was requested, without possible
+// secrets.
 func fromTemplate(spec *request.Spec) *pb.Transfer {
 	if spec == nil {
 		return nil
@@ -58,7 +59,7 @@ func fromTemplate(spec *request.Spec) *pb.Transfer {
 		m.Source = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Source)}, spec.SourceAccount)
 	}
 	m.Destination = WithAccount(&pb.Endpoint{Url: shownTemplate(spec.Destination)}, spec.DestinationAccount)
-	// It is no transfer yet.
+	// A template is not a transfer yet, so it has no progress.
 	m.Progress = nil
 	return m
 }

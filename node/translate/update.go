@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// ToUpdate reads what a user wants changed.
+// ToUpdate reads the requested changes of a transfer.
 func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 	ev := transfer.Update{Source: m.Url, RateLimit: m.LimitRate, RateSchedule: m.GetLimitRateSchedule(), WhileAttached: m.WhileAttached, Group: m.Group}
 	if m.GetGroup() != "" {
@@ -48,8 +48,8 @@ func ToUpdate(m *pb.UpdateTransferRequest) (transfer.Update, *errcode.Error) {
 	return headerChange(m, ev)
 }
 
-// headerChange adds what is changed of the headers. Whether they are acceptable
-// together with those there are shows only when they are changed.
+// headerChange adds the changes of the headers. They are checked together with the existing headers
+// only when the update is applied.
 func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Update, *errcode.Error) {
 	set, e := remote.NormalizeHeaders(toHeaders(m.GetHeaders()))
 	if e != nil {
@@ -74,7 +74,7 @@ func headerChange(m *pb.UpdateTransferRequest, ev transfer.Update) (transfer.Upd
 	return ev, nil
 }
 
-// normalUpdate checks the new values as those of a new transfer.
+// normalUpdate checks the new values like the values of a new transfer.
 func normalUpdate(ev transfer.Update) (transfer.Update, *errcode.Error) {
 	like := request.Spec{ID: "update", Source: "http://localhost/", Destination: "file:///update", Size: content.UnknownSize}
 	if ev.Source != nil {

@@ -14,8 +14,8 @@ import (
 // outputOnlyUpload are the fields of an upload that only the server sets.
 var outputOnlyUpload = []protoreflect.Name{"chosen_protocol", "chosen_reason", "maybe_duplicate", "expire_time", "source_time", "source_etag"}
 
-// expressibleUpload refuses what says nothing in a request: how a download is
-// sent, and what only the server knows.
+// expressibleUpload refuses fields that have no meaning in a request: upload settings on a
+// download, and fields that only the server sets.
 func expressibleUpload(m *pb.Transfer) *errcode.Error {
 	if m.GetUpload() == nil {
 		return nil
@@ -64,8 +64,8 @@ func toForm(m *pb.Form) request.Form {
 	return form
 }
 
-// fromUpload shows how an upload is sent: of a form neither texts nor headers,
-// and no URL that is as good as a signature. It is nil for a download.
+// fromUpload returns the API message for the settings of an upload, or nil for a download. It omits
+// the texts and headers of a form, and any URL that acts as a signature.
 func fromUpload(st *transfer.State) *pb.Upload {
 	if st.Spec.Direction != request.Upload {
 		return nil
@@ -98,7 +98,7 @@ func sourceETag(st *transfer.State) string {
 	return st.Gen.Validator.ETag
 }
 
-// fromForm is nil for an upload that has none.
+// fromForm returns nil for an upload without a form.
 func fromForm(f *request.Form) *pb.Form {
 	if len(f.Parts) == 0 {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/warm"
 )
 
-// ToWarmSpec reads what a user asks for. Values are judged by warm.Normalize.
+// ToWarmSpec reads a requested warm set. warm.Normalize validates the values.
 func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	if m == nil {
 		return spec, Missing("warmSet")
@@ -57,14 +57,14 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	return spec, nil
 }
 
-// inDownload names a field of the transfer that all downloads are like.
+// inDownload moves the field of an error below the template for the set's downloads.
 func inDownload(e *errcode.Error) *errcode.Error {
 	named := *e
 	named.Field = "warmSet.download." + strings.TrimPrefix(e.Field, "transfer.")
 	return &named
 }
 
-// WarmField names the field of a failure as a request calls it.
+// WarmField renames the field of an error to its path in the request.
 func WarmField(e *errcode.Error) *errcode.Error {
 	if field, found := strings.CutPrefix(e.Field, "download."); found {
 		inner := *e
@@ -74,7 +74,7 @@ func WarmField(e *errcode.Error) *errcode.Error {
 	return fieldOf(e, (*pb.WarmSet)(nil), "warmSet", nil)
 }
 
-// ToWarmSet shows a warm set to users.
+// ToWarmSet returns the API message for a warm set.
 func ToWarmSet(s warm.State) *pb.WarmSet {
 	ns, name := namespace.Split(s.Spec.Name)
 	m := &pb.WarmSet{
@@ -113,5 +113,5 @@ func toWarmItem(ns string, i *warm.Item) *pb.WarmItem {
 	return m
 }
 
-// CheckWarmName applies the rules of new sets: no set has another name.
+// CheckWarmName checks a name against the rules for new sets, which every existing set satisfies.
 func CheckWarmName(name string) *errcode.Error { return warm.CheckName(name) }

@@ -1,8 +1,8 @@
-// Package ui is the web page of a node: static files that call its API. The files hold no
+// Package ui is the web page of a node: static files that call the node's API. The files hold no
 // data and need no token.
 //
-// static/app.js maps addresses to screens, static/lib has what the screens share, and each other
-// folder has the screens of one section. There is no build step.
+// static/app.js maps addresses to screens, static/lib has the code that the screens share, and
+// every other folder has the screens of one section. There is no build step.
 package ui
 
 import (

@@ -17,13 +17,14 @@ import (
 type Location struct {
 	// URL is canonical. It may carry a secret query.
 	URL string
-	// Headers are the user's. The login of an SFTP or FTP server is an Authorization header.
+	// Headers are the user's headers. The login of an SFTP or FTP server is an Authorization
+	// header.
 	Headers []remote.Header
 	// Network has the proxies, TLS and SSH settings for the server.
 	Network remote.Network
 	// Account names the remote or has the S3 settings of the location.
 	Account remote.Account
-	// Remote is the remote of the account as it is now. The Resolver sets it for drivers.
+	// Remote is the current state of the account's remote. The Resolver sets it for drivers.
 	Remote *remote.Remote
 	// Site is the S3 server, as storage.Sited names it; "" for the server of the current settings.
 	Site string
@@ -58,8 +59,8 @@ type Info struct {
 
 	// Validator, passed to Open, requests this version. Only Stat sets it.
 	Validator content.Validator
-	// Changed is when anything about a local file changed last, and Mode has its permissions. Both
-	// are zero for other places.
+	// Changed is the time of the last change of any kind to a local file, and Mode holds the file's
+	// permissions. Both are zero for other places.
 	Changed time.Time
 	Mode    fs.FileMode
 }
@@ -89,7 +90,7 @@ type StreamWriter interface {
 	OpenSession(ctx context.Context, u *upload.Upload) (upload.Opened, *upload.Failure)
 	// FindSession asks how much of the content the server has.
 	FindSession(ctx context.Context, u *upload.Upload) (upload.Found, *upload.Failure)
-	// Send sends the content from an offset on, and publishes the file.
+	// Send sends the content, starting at an offset, and publishes the file.
 	Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
 	// Discard deletes an unfinished session. A missing session is no error.
 	Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error
@@ -99,15 +100,14 @@ type StreamWriter interface {
 type ListOptions struct {
 	// Recursive lists the files of all folders below, and no folders.
 	Recursive bool
-	// After leaves out all paths up to and including this path.
+	// After omits all paths up to and including this path.
 	After string
-	// Skip, if not nil, leaves out the entries for which it returns true. A folder that is left out
-	// is not read.
+	// Skip, if not nil, omits the entries for which it returns true. An omitted folder is not read.
 	Skip func(path string) bool
 	// SortFirst reads a whole S3 listing before the first entry, for servers that do not sort.
 	SortFirst bool
-	// FollowLinks lists the targets of local links in their place. A link that is broken, leads out of
-	// the listed folder or forms a loop is listed as a link.
+	// FollowLinks lists the targets of local links instead of the links. A link that is broken,
+	// leads out of the listed folder or forms a loop is listed as a link.
 	FollowLinks bool
 }
 
@@ -142,8 +142,8 @@ type FolderRemover interface {
 	RemoveFolder(ctx context.Context, at Location) error
 }
 
-// Copier is a [PartWriter] whose server copies its own files, with the same credentials at both ends.
-// Errors are of type *storage.Error, as those of the store.
+// Copier is a [PartWriter] whose server copies its own files, with the same credentials at both
+// ends. Errors are of type *storage.Error, like the errors of the store.
 type Copier interface {
 	// CopyFile publishes a copy of a file under a name, as [storage.ObjectStore.Put] does.
 	CopyFile(ctx context.Context, from storage.CopySource, name string, opts storage.CompleteOptions) (storage.ObjectInfo, error)

@@ -14,7 +14,8 @@ import (
 
 // Remotes finds remotes by name. Errors are of type *errcode.Error.
 type Remotes interface {
-	// Cached returns a remote as it was a few seconds ago at most, Current as it is now.
+	// Cached returns a copy of a remote that is at most a few seconds old. Current returns its
+	// current state.
 	Cached(ctx context.Context, name string) (*remote.Remote, error)
 	Current(ctx context.Context, name string) (*remote.Remote, error)
 }
@@ -64,7 +65,8 @@ func (b atRemote) open(ctx context.Context, url string, write bool) (Backend, *r
 	return found, r, nil
 }
 
-// Allowed returns a remote that passes a check. A cached remote is read again before it is refused.
+// Allowed returns the named remote if it passes check. A cached remote that fails the check is read
+// again before it is refused.
 func Allowed(ctx context.Context, remotes Remotes, name string, check func(*remote.Remote) *errcode.Error) (*remote.Remote, *errcode.Error) {
 	r, err := remotes.Cached(ctx, name)
 	if err == nil && check(r) == nil {
@@ -93,7 +95,7 @@ func (b atRemote) location(r *remote.Remote, at Location) Location {
 	return at
 }
 
-// renewed reports whether a server has refused a login that the remote no longer has.
+// renewed reports whether the server refused a login that has since been replaced in the remote.
 func (b atRemote) renewed(ctx context.Context, used *remote.Remote, err error) bool {
 	var e *errcode.Error
 	if !errors.As(err, &e) || e.Code != errcode.Login && e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
@@ -103,7 +105,7 @@ func (b atRemote) renewed(ctx context.Context, used *remote.Remote, err error) b
 	return err == nil && (now.User != used.User || now.Secret != used.Secret)
 }
 
-// call makes a call that may be repeated, and repeats the call if the login was renewed meanwhile.
+// call runs an idempotent call, and retries it if the login was renewed in the meantime.
 func (b atRemote) call(ctx context.Context, url string, write bool, do func(Backend, *remote.Remote) error) error {
 	for repeated := false; ; repeated = true {
 		found, r, e := b.open(ctx, url, write)
@@ -190,8 +192,8 @@ func unable(action, url string) error {
 // streamAtRemote is atRemote for a [StreamWriter].
 type streamAtRemote struct{ atRemote }
 
-// step makes one call of an upload. The call is not repeated here, because the session may have
-// advanced: a refused login that was renewed meanwhile becomes a temporary failure.
+// step makes one call of an upload. The call is not retried here, because the session may have
+// advanced. If a refused login was renewed in the meantime, step returns a temporary failure.
 func (b streamAtRemote) step(ctx context.Context, u *upload.Upload, write bool, do func(StreamWriter, *upload.Upload) *upload.Failure) *upload.Failure {
 	found, r, e := b.open(ctx, u.URL, write)
 	if e != nil {

@@ -64,7 +64,8 @@ func (p remoteParts) store(ctx context.Context, name string, write bool) (storag
 	return found.(PartWriter).Parts(), nil
 }
 
-// named is open for the name of a file or object within its store. Errors are those of a store.
+// named is like open, but takes the name of a file or object within its store. It returns store
+// errors.
 func (b atRemote) named(ctx context.Context, name string, write bool) (Backend, error) {
 	url := locator.ObjectURL(name)
 	if locator.SchemeOf(b.at.URL).IsLocal() {

@@ -15,36 +15,36 @@ import (
 type Request struct {
 	// URL is canonical (see locator.NormalizeURL). It may carry a secret query.
 	URL string
-	// Method is GET unless the user chose another.
+	// Method is GET unless the user chose a different method.
 	Method string
-	// Headers are the user's. Those that may hold credentials, and Host, are sent to
-	// the exact origin of Home only.
+	// Headers are the user's headers. Host and the headers that may hold credentials are sent only
+	// to the exact origin of Home.
 	Headers []remote.Header
-	// Home is the URL that the headers were given for, "" for URL itself.
+	// Home is the URL for which the headers were given, or "" if that is URL.
 	Home string
 	// Network is how the server is reached.
 	Network remote.Network
 	Body    []byte
-	// OpenBody delivers a body of BodySize bytes in place of Body, anew for each
-	// request that is made; nil for none. An *errcode.Error of it is Open's.
+	// OpenBody, if not nil, returns a request body of BodySize bytes that replaces Body. It is
+	// called again for each request. If it returns an *errcode.Error, Open returns that error.
 	OpenBody func() (io.ReadCloser, error)
 	BodySize int64
-	// Offset is the first byte wanted; Length how many, or content.UnknownSize
-	// for all to the end.
+	// Offset is the first requested byte. Length is the number of bytes, or content.UnknownSize to
+	// read to the end.
 	Offset, Length int64
-	// Validator is what the bytes must belong to; empty for a first request.
+	// Validator identifies the version that the bytes must belong to. It is empty for a first
+	// request.
 	Validator content.Validator
-	// Size is what the size of the whole content must be, or
-	// content.UnknownSize.
+	// Size is the expected size of the whole content, or content.UnknownSize.
 	Size int64
 	// Whole asks for the content without a Range header. A file on an SFTP or FTP server is read
 	// to its end, whatever size the server reports.
 	Whole bool
-	// Growing, together with Whole, accepts a file that is appended to while it is read. The body has
-	// at least what the file had when it was opened.
+	// Growing, together with Whole, accepts a file that is appended to while it is read. The body
+	// contains at least the bytes that the file had when it was opened.
 	Growing bool
-	// Retain says that more ranges may be requested until the context ends, so that a file must
-	// stay open: some servers remove a file when it is closed.
+	// Retain means that more ranges may be requested until the context ends. The file must then
+	// stay open, because some servers remove a file when it is closed.
 	Retain bool
 	// Unprotected lets a redirect lead from https to http.
 	Unprotected bool
@@ -54,18 +54,19 @@ type Request struct {
 // for a range of length 0.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 
-// Retried returns the context for requests that repeat a login which was refused up to some time. Without
-// it, backends remember a refused login for a while and do not send it again.
+// Retried returns a context for requests that retry a login that was refused at or before the given
+// time. Without this context, backends remember a refused login for a while and do not send it
+// again.
 func Retried(ctx context.Context, refused time.Time) context.Context {
 	return network.Retried(ctx, refused)
 }
 
-// Response is an accepted answer whose body is being delivered.
+// Response is an accepted response whose body is being delivered.
 type Response struct {
-	// Shown is the part of the answer that is safe to show.
+	// Shown is the part of the response that is safe to show.
 	Shown     remote.Response
 	Validator content.Validator
-	// Size is that of the whole content in bytes, or content.UnknownSize.
+	// Size is the size of the whole content in bytes, or content.UnknownSize.
 	Size int64
 	// ReportedSize is the size that an SFTP or FTP server has reported, which may be wrong.
 	ReportedSize int64
@@ -74,21 +75,21 @@ type Response struct {
 	Offset int64
 	// Length is how many bytes the body will have, or content.UnknownSize.
 	Length int64
-	// Ranges tells that the server serves ranges of this content.
+	// Ranges reports whether the server serves ranges of this content.
 	Ranges bool
-	// Stored: the body comes from a store of this node, not from the server. A body that has both
-	// updates the field with each read.
+	// Stored reports whether the body comes from a store of this node rather than from the server.
+	// A body that reads from both updates the field with each read.
 	Stored bool
-	// Exact: the body begins at Offset for certain. Some servers only say so.
+	// Exact reports whether the body is certain to begin at Offset. Some servers only claim that it
+	// does.
 	Exact bool
-	// Checksum is the digest that came along of the whole content, the zero one for
-	// none.
+	// Checksum is the digest of the whole content that came with the response, or the zero value.
 	Checksum content.Checksum
 	// ModTime is the Last-Modified date, or zero.
 	ModTime     time.Time
 	ContentType string
-	// Body delivers exactly Length bytes or fails with an *errcode.Error. Reads
-	// are watched: a stall or a rate under the minimum fails them.
+	// Body delivers exactly Length bytes or fails with an *errcode.Error. A read fails if the
+	// transfer stalls or its rate falls below the minimum.
 	Body io.ReadCloser
 }
 

@@ -26,8 +26,8 @@ type Resolver struct {
 	Hidden func(folderURL string) func(path string) bool
 	// Remotes may be nil if there are none.
 	Remotes Remotes
-	// Personal means that the remotes belong to whoever makes a request, so that the request's network
-	// settings may be used together with their secrets.
+	// Personal means that the remotes belong to the user who makes the request, so the request's
+	// network settings may be used together with the remotes' secrets.
 	Personal bool
 
 	drivers map[string]Driver

@@ -44,12 +44,12 @@ func Changed(how string) *errcode.Error {
 	}
 }
 
-// selectors are query parameters that usually choose a file. All others are taken for parts of a
-// signature, which changes with each redirect.
+// selectors are query parameters that usually select a file. All other parameters are assumed to be
+// part of a signature, which changes with each redirect.
 var selectors = []string{"id", "file", "fileid", "file_id", "filename", "name", "path", "version", "versionid", "generation"}
 
-// Identify returns what two URLs of the same resource have in common, whatever their signatures are.
-// It contains no secret.
+// Identify returns an identifier that is equal for two URLs of the same resource, regardless of
+// their signatures. It contains no secret.
 func Identify(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil || !locator.SchemeOf(rawURL).TakesHTTPOptions() {

@@ -21,7 +21,8 @@ func (o *Objects) Below(top string) *Objects {
 	return &other
 }
 
-// keptFolders is how many idle folders stay open below a top, whose files are used in order.
+// keptFolders is how many idle folders stay open in a store returned by Below, whose files are
+// accessed in order.
 const keptFolders = 32
 
 // errLink is the cause for a path through a link.
@@ -47,7 +48,8 @@ func (o *Objects) openBelow(path string, create bool) (*os.Root, error) {
 	return root, err
 }
 
-// openChild opens a folder in parent, whose path is at, unless the name is a link.
+// openChild opens a folder in parent, unless the name is a link. The argument at is the path of
+// parent.
 func (o *Objects) openChild(parent *os.Root, at, name string, create bool) (*os.Root, error) {
 	info, err := parent.Lstat(name)
 	if create && errors.Is(err, fs.ErrNotExist) {
@@ -88,7 +90,7 @@ func (o *Objects) inFolder(ctx context.Context, op, name string, create bool, do
 	return nil
 }
 
-// ignoreMissing returns nil for an error that says that a name or its folder does not exist.
+// ignoreMissing returns nil if the error means that a name or its folder does not exist.
 func ignoreMissing(err error) error {
 	if errors.Is(err, storage.ErrNotFound) || errors.Is(err, storage.ErrNotFolder) {
 		return nil
@@ -96,7 +98,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Lstat describes whatever has a name. A link is not followed; target is its text.
+// Lstat describes the entry with the given name, of any type. A link is not followed; target is its
+// text.
 func (o *Objects) Lstat(ctx context.Context, name string) (info fs.FileInfo, target string, err error) {
 	err = o.inFolder(ctx, "stat", name, false, func(p *objectFolder) (err error) {
 		if info, err = p.Lstat(p.base); err == nil && info.Mode().Type() == fs.ModeSymlink {
@@ -169,8 +172,8 @@ func (p *objectFolder) replaceWith(token string, create func(partial string) err
 	return errors.Join(err, p.remove(partial)) // a rename between two names of one file keeps both
 }
 
-// LinkTo gives a file or a link a second name in another store, in place of what has that name. Both
-// must be on one file system that has hard links.
+// LinkTo creates a hard link to a file or a symbolic link in another store, and replaces any
+// existing entry with the new name. Both names must be on one file system that supports hard links.
 func (o *Objects) LinkTo(ctx context.Context, name string, other *Objects, to, token string) error {
 	const op = "back up"
 	return o.inFolder(ctx, op, name, false, func(from *objectFolder) error {

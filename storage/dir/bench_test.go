@@ -65,7 +65,7 @@ func buildObject(b *testing.B, objects *dir.Objects, name string, size int64, st
 	}
 }
 
-// zeros is a source that returns 64 KiB a read, as a socket does.
+// zeros is a source that returns 64 KiB per read, as a socket does.
 type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { return min(len(p), 64<<10), nil }

@@ -4,8 +4,8 @@ import "godwit/storage"
 
 // Config is the configuration of [OpenObjects].
 type Config struct {
-	// Roots are the folders below which all names must lie, absolute paths that must exist;
-	// symbolic links must not lead out of them. If empty, any path is allowed.
+	// Roots are the folders that must contain all names. They are absolute paths that must exist,
+	// and symbolic links must not lead out of them. If Roots is empty, any path is allowed.
 	Roots []string
 	// Buffers provides a buffer for each part that is being written. Default: a pool of 16 MiB.
 	Buffers *storage.BufferPool

@@ -101,7 +101,8 @@ func die(t *testing.T, o *Objects, up storage.Upload, parts []storage.Part, opts
 	}
 }
 
-// Without extended attributes an object counts as ours if size and checksum match, and only then.
+// Without extended attributes an object is considered ours if and only if its size and checksum
+// match.
 func TestOursWithoutAttributes(t *testing.T) {
 	for content, want := range map[string]storage.Kind{"the content": "", "The content": storage.ErrNoUpload, "shorter": storage.ErrNoUpload} {
 		o, err := OpenObjects(Config{})
@@ -169,7 +170,7 @@ func MountAgain(t *testing.T, path string) {
 	}
 }
 
-// Parts are listed without being read if they are durable: as long as the file system stays
+// Durable parts are listed without being read. Parts are durable while the file system stays
 // mounted, and afterwards if they were synced. They are read before another owner's upload is
 // published.
 func TestDurablePartsAreNotReadAgain(t *testing.T) {
@@ -274,7 +275,8 @@ func TestLostPartsStayLost(t *testing.T) {
 	}
 }
 
-// A result that somebody has changed since is not confirmed, though it has its token and size.
+// A result that was changed after publishing is not confirmed, even though its token and size
+// match.
 func TestChangedResultIsNotConfirmed(t *testing.T) {
 	o, err := OpenObjects(Config{})
 	if err != nil {

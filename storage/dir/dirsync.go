@@ -11,9 +11,9 @@ import (
 	"godwit/storage/disk"
 )
 
-// dirSync syncs directories and merges concurrent calls: while one sync of a directory runs, all
-// callers that arrive meanwhile share the next one, which begins after their changes. New files are
-// synced and renamed as part of it (group commit).
+// dirSync syncs directories and merges concurrent calls. All callers that arrive while a sync of a
+// directory runs share the next sync, which begins after their changes. New files are synced and
+// renamed as part of that sync (group commit).
 type dirSync struct {
 	mu sync.Mutex
 	// dirs holds the directories with syncs under way, guarded by mu.
@@ -25,14 +25,13 @@ type dirSync struct {
 
 // dirQueue is one directory's queue, guarded by dirSync.mu.
 type dirQueue struct {
-	// open has not begun and may be joined; nil if there is none.
+	// open is the round that has not begun and may still be joined, or nil.
 	open *syncRound
 	// last is the newest round, open or not.
 	last *syncRound
 }
 
-// syncRound is one sync that several wait for. err is set before done is
-// closed.
+// syncRound is one sync that several callers wait for. err is set before done is closed.
 type syncRound struct {
 	// files is guarded by dirSync.mu until the round begins.
 	files []newFile
@@ -58,7 +57,8 @@ func newDirSync() *dirSync {
 // call is durable.
 func (s *dirSync) Sync(dir string) error { return s.Commit(dir) }
 
-// Commit syncs and renames files, and then syncs their directory. The error is that of the last step.
+// Commit syncs and renames files, and then syncs their directory. It returns the error of the
+// directory sync.
 func (s *dirSync) Commit(dir string, files ...newFile) error {
 	round, before, joined := s.join(dir, files)
 	if joined {
@@ -68,7 +68,7 @@ func (s *dirSync) Commit(dir string, files ...newFile) error {
 		<-before.done
 	}
 	s.begin(dir)
-	// A round belongs to no single caller, so each of them raises its panic.
+	// A round belongs to no single caller, so every caller re-raises the round's panic.
 	ctx := panics.WithSupervisor(context.Background(), func(*panics.Error) {})
 	round.err = panics.Call(ctx, func() error {
 		if err := syncAndRename(ctx, round.files); err != nil {
@@ -88,8 +88,9 @@ func (r *syncRound) wait() error {
 	return r.err
 }
 
-// syncAndRename takes each step for all files together, so that the system can merge their writes
-// and flush the disk's cache once. Its only error is a panic, after which no file is renamed.
+// syncAndRename performs each step for all files together, so that the system can merge their
+// writes and flush the disk's cache once. Its only error is a panic, after which no file is
+// renamed.
 func syncAndRename(ctx context.Context, files []newFile) error {
 	for _, f := range files {
 		f.startWrite()
@@ -107,8 +108,8 @@ func syncAndRename(ctx context.Context, files []newFile) error {
 	return nil
 }
 
-// join returns the round to wait for or, if there is none to join, a new one that the caller must
-// run after the one before.
+// join returns the round to wait for. If no round can be joined, it returns a new round, which the
+// caller must run after the previous round.
 func (s *dirSync) join(dir string, files []newFile) (round, before *syncRound, joined bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

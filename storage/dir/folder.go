@@ -13,8 +13,8 @@ import (
 // folderMaxAge is how long an open folder is shared before its path is opened again from its root.
 const folderMaxAge = time.Second
 
-// folderIdleTimeout is how long a folder stays open for the next step of an upload. If none is
-// expected it is closed at once.
+// folderIdleTimeout is how long a folder stays open for the next step of an upload. If no step is
+// expected, the folder is closed immediately.
 const folderIdleTimeout = 100 * time.Millisecond
 
 // folder is an open folder. Concurrent operations share it, because opening it costs more than
@@ -23,14 +23,14 @@ type folder struct {
 	*os.Root
 	// handle is the same folder, for system calls that need a descriptor.
 	handle *os.File
-	// info identifies the folder, in case its path is given to another one.
+	// info identifies the folder, in case a different folder takes over its path.
 	info   fs.FileInfo
 	opened time.Time
 	// The following fields are guarded by folders.mu. The last user closes the folder, unless
 	// uploads in it are expected to continue soon.
 	users   int
 	uploads map[string]struct{}
-	// closeScheduled: closeUnused will be called.
+	// closeScheduled means that closeUnused will be called.
 	closeScheduled, closed bool
 }
 
@@ -65,8 +65,8 @@ type folders struct {
 
 func newFolders() *folders { return &folders{open: map[string]*folder{}} }
 
-// acquire returns the folder that is open at path, or nil if there is none, if it is too old, or
-// if the path now belongs to another folder.
+// acquire returns the folder that is open at path. It returns nil if there is none, if the folder
+// is too old, or if the path now belongs to a different folder.
 func (s *folders) acquire(path string) *folder {
 	s.mu.Lock()
 	f := s.open[path]

@@ -95,7 +95,8 @@ func TestJournalSurvivesBrokenEntries(t *testing.T) {
 			part := drawPart(t)
 			entry := encodeEntry(part)
 			if cut := rapid.IntRange(0, 3*entrySize).Draw(t, "cut"); cut < entrySize {
-				// Without its checksum: bytes of the next entry might complete it.
+				// Omit the checksum, because bytes of the next entry might complete a partial
+				// checksum.
 				journal = append(journal, entry[:min(cut, entrySize-8)]...)
 				continue
 			}

@@ -14,25 +14,23 @@ import (
 	"godwit/storage"
 )
 
-// The journal of a partial file has one entry for each part committed, the
-// newest last:
+// The journal of a partial file has one entry for each committed part, the newest last:
 //
 //	magic uint32 | number uint32 | offset | size | CRC-64 of the part | CRC-64 of the entry
 //
-// little endian, 64 bits where nothing else is said. It is only appended to,
-// one write an entry, by any number of processes. What a power loss leaves of
-// an entry is skipped: a reader looks for the next one byte by byte. An entry without
-// bytes says that the part was found to be wrong: older entries are not trusted.
+// Fields are little endian, and 64 bits wide unless stated otherwise. The journal is append-only,
+// with one write per entry, and any number of processes may append. A reader skips an entry that a
+// power loss has torn by searching byte by byte for the next entry. An entry of size 0 marks the
+// part as damaged, so that older entries are not trusted.
 //
-// An object of at most one preferred part begins without a journal: the entry
-// of its part 1 is kept in an extended attribute of the partial file, which
-// saves small files the creation and removal of a second one. Entries that do
-// not fit there go to a journal after all, and are newer than the attribute.
+// An object no larger than one preferred part begins without a journal. The entry for its part 1 is
+// kept in an extended attribute of the partial file, which avoids creating and removing a second
+// file. Entries that do not fit there still go to a journal, and are newer than the attribute.
 const (
 	entryMagic = 0x314a5747 // "GWJ1"
 	entrySize  = 40
-	// maxJournal bounds in bytes what is read of a journal: a hundred entries
-	// for each part there can be.
+	// maxJournal limits how many bytes of a journal are read: a hundred entries for each possible
+	// part.
 	maxJournal = 100 * maxParts * entrySize
 )
 
@@ -114,13 +112,13 @@ func (p *objectFolder) appendJournal(id string, part storage.Part, flag int) err
 	return err
 }
 
-// journalState has the journal entries of a partial file, oldest first: first those of durable
-// parts, then newer ones. With noJournal the only entry comes from the attribute.
+// journalState holds the journal entries of a partial file, oldest first; the entries of durable
+// parts precede the newer ones. With noJournal the only entry comes from the attribute.
 type journalState struct {
 	durable, newer []storage.Part
 	noJournal      bool
-	// durableBytes is how many bytes of the journal are about durable parts; remounted: the file
-	// system was mounted again since then, or another machine has written.
+	// durableBytes is how many bytes of the journal describe durable parts. remounted means that
+	// the file system was mounted again since then, or that another machine has written.
 	durableBytes int
 	remounted    bool
 }

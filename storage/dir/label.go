@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// Extended attributes: the token and size of a published object, and of a partial file the journal entry if
-// it has no journal, or else how many bytes of its journal are about durable parts, and the mount
-// at which the rest was written.
+// Extended attributes. A published object has its token and size. A partial file without a journal
+// has its journal entry. A partial file with a journal has the number of journal bytes that
+// describe durable parts, and the mount during which the rest was written.
 const (
 	tokenAttr  = "user.godwit.token"
 	partAttr   = "user.godwit.part"
 	syncedAttr = "user.godwit.synced"
 )
 
-// markDurable records how many bytes of the journal are about durable parts. What this machine
-// writes after that is reliable for as long as the file system stays mounted.
+// markDurable records how many bytes of the journal describe durable parts. Later writes by this
+// machine are reliable for as long as the file system stays mounted.
 func (o *Objects) markDurable(partial *os.File, durable int64) error {
 	err := o.setLabel(partial, syncedAttr, strconv.FormatInt(durable, 10)+" "+mountOf(partial))
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -26,8 +26,9 @@ func (o *Objects) markDurable(partial *os.File, durable int64) error {
 	return err
 }
 
-// durableSize returns how many of the size bytes of a journal are about parts that need not be
-// verified. If remounted, the others were written before the file system was mounted here.
+// durableSize returns how many of the size bytes of a journal describe parts that need no
+// verification. moved reports whether the remaining bytes were written before the file system was
+// mounted here.
 func (o *Objects) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
 	label, err := o.label(partial, syncedAttr)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -47,8 +48,8 @@ func (o *Objects) setToken(f *os.File, token string, size int64) error {
 	return o.setLabel(f, tokenAttr, token+" "+strconv.FormatInt(size, 10))
 }
 
-// token returns the token of a published file of size bytes, "" if the file was published with
-// another size. errors.ErrUnsupported if the file system has no extended attributes.
+// token returns the token of a published file of size bytes, or "" if the file was published with a
+// different size. It returns errors.ErrUnsupported if the file system has no extended attributes.
 func (o *Objects) token(f *os.File, size int64) (string, error) {
 	label, err := o.label(f, tokenAttr)
 	token, published, noted := strings.Cut(label, " ") // older versions noted no size
@@ -58,7 +59,8 @@ func (o *Objects) token(f *os.File, size int64) (string, error) {
 	return token, err
 }
 
-// setLabel sets an extended attribute of f. errors.ErrUnsupported if the file system has none.
+// setLabel sets an extended attribute of f. It returns errors.ErrUnsupported if the file system has
+// no extended attributes.
 func (o *Objects) setLabel(f *os.File, attr, value string) error {
 	if o.noXattr {
 		return errors.ErrUnsupported
@@ -66,8 +68,8 @@ func (o *Objects) setLabel(f *os.File, attr, value string) error {
 	return setAttr(f, attr, value)
 }
 
-// label returns an extended attribute of f, "" if it is not set. errors.ErrUnsupported if the file
-// system has none.
+// label returns an extended attribute of f, or "" if it is not set. It returns
+// errors.ErrUnsupported if the file system has no extended attributes.
 func (o *Objects) label(f *os.File, attr string) (string, error) {
 	if o.noXattr {
 		return "", errors.ErrUnsupported

@@ -13,9 +13,9 @@ import (
 // readDirBatch is how many names are read from a folder at a time.
 const readDirBatch = 1024
 
-// ReadDir calls visit for each entry of a folder, in any order, and stops at an error of visit, which
-// it returns. The folder is the relative path below, which cannot lead out of the absolute path top.
-// Links among the entries are not followed; target is their text.
+// ReadDir calls visit for each entry of a folder, in any order, and returns the first error from
+// visit. The argument below is the folder's path relative to the absolute path top, and cannot lead
+// out of top. Links among the entries are not followed; target is their text.
 func (o *Objects) ReadDir(ctx context.Context, top, below string, visit func(info fs.FileInfo, target string) error) error {
 	const op = "list"
 	name := filepath.Join(top, below)

@@ -20,9 +20,8 @@ const (
 	maxToken      = 128
 )
 
-// partialName is the name of the partial file of base: ".<base>.<token>" and a
-// suffix. Where that would be longer than a file name may be, base is cut and
-// a hash of base and token takes the place of the token.
+// partialName returns the name of the partial file of base: ".<base>.<token>" and a suffix. If that
+// name would be too long, base is truncated and a hash of base and token replaces the token.
 func partialName(base, token string) string {
 	// The journal's suffix is the longer one, and both names must fit.
 	const room = maxName - len(journalSuffix) - len("..")

@@ -28,9 +28,8 @@ const (
 
 // Objects is a [storage.ObjectStore] of files. Create one with [OpenObjects].
 //
-// An instance keeps nothing between calls but configuration: every upload is
-// wholly described by its partial file and its journal, so that another
-// process can go on with it at any moment.
+// An instance keeps only its configuration between calls. Every upload is fully described by its
+// partial file and its journal, so another process can resume it at any moment.
 type Objects struct {
 	// roots are nil if any path is allowed. Nothing in excluded is allowed, even below a root.
 	roots, excluded []string
@@ -39,7 +38,8 @@ type Objects struct {
 	folders         *folders
 	// top is the folder below which no link is followed; "" for none.
 	top string
-	// umask applies to new files and folders. The system applies ownUmask, that of the process.
+	// umask applies to new files and folders. ownUmask is the umask of the process, which the
+	// system applies.
 	umask, ownUmask fs.FileMode
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
@@ -48,9 +48,9 @@ type Objects struct {
 
 var _ storage.ObjectStore = (*Objects)(nil)
 
-// OpenObjects returns a store of files under cfg.Roots, or anywhere when there
-// are none. ErrInvalid when a root is not an absolute path in its shortest
-// form, other kinds when it cannot be opened.
+// OpenObjects returns a store of files under cfg.Roots, or anywhere if there are no roots. It
+// returns ErrInvalid if a root is not a clean absolute path, and other kinds of error if a root
+// cannot be opened.
 func OpenObjects(cfg Config) (*Objects, error) {
 	cfg = cfg.withDefaults()
 	for _, root := range cfg.Roots {
@@ -70,7 +70,7 @@ func OpenObjects(cfg Config) (*Objects, error) {
 	return &Objects{roots: cfg.Roots, buffers: cfg.Buffers, syncs: newDirSync(), folders: newFolders(), umask: mask, ownUmask: mask}, nil
 }
 
-// WithUmask returns the same store with another mask for new files and folders than that of the
+// WithUmask returns the same store, but new files and folders get mask instead of the umask of the
 // process.
 func (o *Objects) WithUmask(mask fs.FileMode) *Objects {
 	other := *o
@@ -78,7 +78,7 @@ func (o *Objects) WithUmask(mask fs.FileMode) *Objects {
 	return &other
 }
 
-// withheld returns the permissions of mode that the system does not give to what this process creates.
+// withheld returns the bits of mode that the umask of the process clears.
 func (o *Objects) withheld(mode fs.FileMode) fs.FileMode { return mode & o.ownUmask }
 
 // Limits implements [storage.ObjectStore].
@@ -89,12 +89,10 @@ func (o *Objects) Limits() storage.Limits {
 	}
 }
 
-// Begin implements [storage.ObjectStore]: it creates the partial file and its
-// journal, and the folders above them where they are missing. Where the size
-// is known the space is reserved, ErrFull tells that there is none. ErrExists
-// when the Token was used for this name before and Retry is not set;
-// ErrInvalid when the name belongs to something that is no file, ErrNotFolder
-// when it lies below such a thing.
+// Begin implements [storage.ObjectStore]. It creates the partial file, its journal, and any missing
+// parent folders. If the size is known, Begin reserves the space or returns ErrFull. It returns
+// ErrExists if the Token was used for this name before and Retry is not set, ErrInvalid if the name
+// exists and is not a file, and ErrNotFolder if a parent is not a folder.
 func (o *Objects) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
 	const op = "begin"
 	p, err := o.openNamed(ctx, op, name, true)
@@ -227,8 +225,8 @@ func (o *Objects) Abort(ctx context.Context, up storage.Upload) error {
 	return nil
 }
 
-// Delete implements [storage.ObjectStore]. ErrInvalid if the name does not belong to a regular
-// file.
+// Delete implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
+// regular file.
 func (o *Objects) Delete(ctx context.Context, name string) error {
 	const op = "delete"
 	p, err := o.openNamed(ctx, op, name, false)
@@ -315,7 +313,7 @@ func isEscape(err error) bool {
 	return errors.As(err, &path) && path.Err != nil && path.Err.Error() == "path escapes from parent"
 }
 
-// checkPart returns what is wrong with the range of a part, or "".
+// checkPart returns a description of the problem with a part's range, or "" if there is none.
 func checkPart(number int, offset, size int64) string {
 	switch {
 	case number < 1 || number > maxParts:

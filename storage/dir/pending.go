@@ -86,7 +86,8 @@ func possibleNames(folder, id string) []string {
 	return names
 }
 
-// shortestBase returns one of the possible names: to abort an upload, only its folder matters.
+// shortestBase returns one of the possible names. Any will do, because aborting an upload needs
+// only its folder.
 func shortestBase(id string) string {
 	if bases := possibleBases(id); len(bases) > 0 {
 		return bases[0]
@@ -94,8 +95,8 @@ func shortestBase(id string) string {
 	return strings.TrimSuffix(id, partSuffix)
 }
 
-// CutName returns an object's name as the names of its partial files contain it, which is shorter
-// if the name is too long.
+// CutName returns an object's name as it appears in the names of its partial files, where a long
+// name is truncated.
 func CutName(name string) string {
 	base := filepath.Base(name)
 	// Such a long token is always replaced by a hash if the base has to be cut.

@@ -15,7 +15,7 @@ import (
 type objectFolder struct {
 	*folder
 	folders *folders
-	// path is that of the folder, base the name of the object in it.
+	// path is the folder's path, and base is the name of the object in it.
 	path, base string
 }
 
@@ -58,9 +58,9 @@ func (o *Objects) openFollowing(path string, create bool) (*os.Root, error) {
 	return root, err
 }
 
-// resolveLinks returns the path to which the symbolic links in a path lead, and whether that stays
-// inside its root. os.Root refuses absolute links wherever they lead. The result is opened through
-// the root again, so that a link that changes meanwhile cannot lead out.
+// resolveLinks resolves the symbolic links in a path, and reports whether the target stays inside
+// its root. It is needed because os.Root refuses all absolute links. The result is opened through
+// the root again, so that a link that changes in the meantime cannot lead out.
 func (o *Objects) resolveLinks(path string) (target string, inside bool) {
 	target, err := realPath(path)
 	if err != nil || o.roots == nil {
@@ -106,13 +106,13 @@ func (o *Objects) openPath(path string, create bool) (*os.Root, error) {
 	return folder, err
 }
 
-// folderSuffix is added to a path so that the system returns an error for anything but a folder,
-// before it opens it: opening a pipe would block.
+// folderSuffix is appended to a path so that the system rejects anything but a folder before
+// opening it. Opening a pipe would block.
 const folderSuffix = "/."
 
-// openTop opens the folder from which another one is opened without following links that lead out:
-// its configured root or, if there are none, the deepest folder that exists. rest is the path from
-// there.
+// openTop opens the ancestor from which folder is opened without following links that lead out.
+// That ancestor is the folder's configured root or, without roots, the deepest existing folder.
+// rest is the path from there.
 func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) {
 	if o.roots != nil {
 		root := o.rootOf(folder)

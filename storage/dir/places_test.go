@@ -126,8 +126,8 @@ func TestUnconfinedFollowsLinksToFolders(t *testing.T) {
 	}
 }
 
-// Names of other things than regular files are neither written to nor replaced, even if they
-// appear during the upload.
+// Destinations that are not regular files are neither written to nor replaced, even if they appear
+// during the upload.
 func TestDestinationsThatAreNoFiles(t *testing.T) {
 	for kind, make := range map[string]func(path string) error{
 		"folder": func(path string) error { return os.Mkdir(path, 0o755) },

@@ -13,14 +13,15 @@ import (
 
 // Complete implements [storage.ObjectStore].
 //
-// The order of its steps makes it safe to die between any two, and to be
-// repeated by anybody: the partial file is checked, labelled with the token
-// and synced; it is renamed to the object's name, or linked and unlinked where
-// the system knows no rename that replaces nothing; the folder is synced; last
-// the journal goes. Should both names exist they are the same file. Afterwards an
-// object counts as ours when its token, size and CRC-64 are those of opts. Where the
-// file system keeps no extended attributes there is no token: then the result is
-// still exactly what completing would have made.
+// Its steps are ordered so that the process may die between any two, and any process may repeat
+// them. First the partial file is checked, labeled with the token and synced. Then it is renamed to
+// the object's name, or linked and unlinked if the system has no rename that refuses to replace; if
+// both names exist, they are the same file. Finally the folder is synced and the journal is
+// removed.
+//
+// Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
+// without extended attributes stores no token, but a matching object is still exactly what Complete
+// would have produced.
 func (o *Objects) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
 	const op = "complete"
 	p, err := o.openUpload(ctx, op, up)
@@ -60,7 +61,7 @@ type completion struct {
 	opts storage.CompleteOptions
 	// file is the partial file, or the published object.
 	file *os.File
-	// noJournal: there is no journal to remove.
+	// noJournal means that there is no journal to remove.
 	noJournal bool
 }
 
@@ -70,8 +71,7 @@ func (c *completion) close() {
 	}
 }
 
-// checkCompleted checks whether the object was published by this upload before; if not, it returns
-// ErrNoUpload.
+// checkCompleted returns ErrNoUpload unless this upload has already published the object.
 func (c *completion) checkCompleted(ctx context.Context) error {
 	info, err := c.lstat(c.base)
 	if err != nil {
@@ -89,8 +89,8 @@ func (c *completion) checkCompleted(ctx context.Context) error {
 	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrNoUpload}
 }
 
-// isOurs compares the token of the published file, if the file system has extended attributes, and
-// its content, which somebody may have changed since.
+// isOurs compares the token of the published file, if the file system has extended attributes. It
+// also compares the content, which may have been changed since.
 func (c *completion) isOurs(ctx context.Context) (bool, error) {
 	var err error
 	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
@@ -191,8 +191,8 @@ func (c *completion) trim(size int64) error {
 	return nil
 }
 
-// mode returns the mode of the new file. It gives no permissions that a replaced file did not
-// give.
+// mode returns the mode of the new file. It grants no permissions that a replaced file did not
+// grant.
 func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
 	const owner = 0o700
 	if c.opts.Mode != nil {
@@ -264,8 +264,8 @@ func (c *completion) replace() error {
 	return nil
 }
 
-// finish syncs the folder and only then removes the journal: until then a power loss may bring the
-// partial file back, which is useless without it.
+// finish syncs the folder and only then removes the journal. Before the sync, a power loss may
+// bring back the partial file, which is useless without the journal.
 func (c *completion) finish() (storage.ObjectInfo, error) {
 	if err := c.syncFolder(); err != nil {
 		return storage.ObjectInfo{}, err
@@ -283,7 +283,8 @@ func (c *completion) finish() (storage.ObjectInfo, error) {
 // syncFolder makes the object's name durable.
 func (c *completion) syncFolder() error { return c.outcome(c.o.syncs.Sync(c.path)) }
 
-// outcome converts the error of a sync of the folder, after which the object may have its name or not.
+// outcome converts the error of a folder sync, after which it is unknown whether the object has its
+// name.
 func (c *completion) outcome(err error) error {
 	if err != nil {
 		return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrUnknown, Err: err}

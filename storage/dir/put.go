@@ -31,7 +31,7 @@ func (o *Objects) Put(ctx context.Context, name string, content []byte, opts sto
 	return c.describe()
 }
 
-// put publishes the content, unless an earlier Put with this token has.
+// put publishes the content, unless an earlier Put with this token has already done so.
 func (c *completion) put(ctx context.Context, content []byte) error {
 	existing, err := c.lstat(c.base)
 	switch {
@@ -67,7 +67,7 @@ func (c *completion) confirm(ctx context.Context, hasContent bool) error {
 	return c.syncFolder()
 }
 
-// wholeFile is the [newFile] of a Put; err is why it did not get its name.
+// wholeFile is the [newFile] of a Put. err is the reason why the file was not renamed.
 type wholeFile struct {
 	*completion
 	err error

@@ -39,7 +39,7 @@ func TestConfirmedPutIsDurable(t *testing.T) {
 	}
 }
 
-// Where the system knows no rename that replaces nothing, a crash may leave both names.
+// If the system has no rename that refuses to replace, a crash may leave both names.
 func TestConfirmedPutLeavesOneName(t *testing.T) {
 	o, err := OpenObjects(Config{})
 	if err != nil {
@@ -64,8 +64,8 @@ func TestConfirmedPutLeavesOneName(t *testing.T) {
 	}
 }
 
-// Files that arrive during a sync share the next one. None has its name before it is synced, and
-// the failure of one does not concern the others.
+// Files that arrive during a sync share the next sync. No file is renamed before it is synced, and
+// the failure of one file does not affect the others.
 func TestPutsShareSyncs(t *testing.T) {
 	folder := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// Stat implements [storage.ObjectStore]. ErrInvalid if the name does not belong to a regular file,
-// ErrNotFolder if it is below one.
+// Stat implements [storage.ObjectStore]. It returns ErrInvalid if the name does not belong to a
+// regular file, and ErrNotFolder if the name is below a regular file.
 func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, error) {
 	const op = "stat"
 	if ctx.Err() == nil && checkName(op, name) == nil && o.isMissing(name) {
@@ -29,8 +29,8 @@ func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, er
 	return info, nil
 }
 
-// isMissing tells that nothing has a name, for less than it costs to open its folder: each new
-// download asks.
+// isMissing reports whether a name does not exist. It is cheaper than opening the folder, which
+// matters because every new download checks.
 func (o *Objects) isMissing(name string) bool {
 	if o.roots == nil {
 		_, err := os.Stat(name)
@@ -45,8 +45,8 @@ func (o *Objects) isMissing(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// Open implements [storage.ObjectStore]. ErrInvalid when offset is negative or
-// beyond the end.
+// Open implements [storage.ObjectStore]. It returns ErrInvalid if offset is negative or beyond the
+// end.
 func (o *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
 	const op = "open"
 	f, info, err := o.openObject(ctx, op, name)
@@ -136,8 +136,8 @@ func (o *Objects) describe(f *os.File, info fs.FileInfo) storage.ObjectInfo {
 	}
 }
 
-// ReadBack implements [storage.ObjectStore]. ErrPartLost when fewer than size
-// bytes have been written.
+// ReadBack implements [storage.ObjectStore]. It returns ErrPartLost if fewer than size bytes have
+// been written.
 func (o *Objects) ReadBack(ctx context.Context, up storage.Upload, size int64) (io.ReadCloser, error) {
 	const op = "read back"
 	p, err := o.openUpload(ctx, op, up)

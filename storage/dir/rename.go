@@ -5,8 +5,8 @@ import (
 	"io/fs"
 )
 
-// renames give a file another name, which must be free: fs.ErrExist. The first one that the file
-// system supports is used.
+// renames lists functions that rename a file, and fail with fs.ErrExist if the new name exists. The
+// first function that the file system supports is used.
 var renames = []func(f *folder, from, to string) error{renameNew, linkNew, renameChecked}
 
 // linkNew may leave both names after a crash.

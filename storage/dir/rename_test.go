@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestRenames: each way gives a free name, and never takes one.
+// TestRenames checks that each rename method succeeds for a free name, and never replaces an
+// existing file.
 func TestRenames(t *testing.T) {
 	for i, rename := range renames {
 		path := t.TempDir()

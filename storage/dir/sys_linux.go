@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// nonBlock is the flag of open that does not wait for the other end of a pipe.
+// nonBlock is the open flag that avoids waiting for the other end of a pipe.
 const nonBlock = unix.O_NONBLOCK
 
-// openFile opens a file of the folder, never through a symbolic link. A name
-// without a slash cannot lead elsewhere, so it need not be walked as os.Root
-// walks a path, which takes three times as many system calls.
+// openFile opens a file of the folder, never through a symbolic link. A name without a slash cannot
+// lead elsewhere, so openFile skips the path walk of os.Root, which takes three times as many
+// system calls.
 func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	for {
 		fd, err := unix.Openat(int(f.handle.Fd()), name, flag|unix.O_NOFOLLOW|unix.O_CLOEXEC, uint32(perm.Perm()))
@@ -58,14 +58,14 @@ func startWriteback(f *os.File, offset, size int64) {
 	_ = unix.SyncFileRange(int(f.Fd()), offset, size, unix.SYNC_FILE_RANGE_WRITE)
 }
 
-// renameNew renames a file within a folder; fs.ErrExist if the new name exists.
+// renameNew renames a file within a folder. It returns fs.ErrExist if the new name exists.
 func renameNew(f *folder, from, to string) error {
 	fd := int(f.handle.Fd())
 	return os.NewSyscallError("renameat2", unix.Renameat2(fd, from, fd, to, unix.RENAME_NOREPLACE))
 }
 
-// isUnsupported reports whether the file system may have no such rename or link. Some have errors
-// of their own for that: exFAT EPERM, mounts by rclone EIO.
+// isUnsupported reports whether err may mean that the file system does not support the rename or
+// link. Some use unusual errors for that: exFAT returns EPERM, and rclone mounts return EIO.
 func isUnsupported(err error) bool {
 	for _, reason := range []error{errors.ErrUnsupported, unix.EINVAL, unix.EPERM, unix.EIO} {
 		if errors.Is(err, reason) {
@@ -79,8 +79,8 @@ func setAttr(f *os.File, name, value string) error {
 	return attrError("fsetxattr", unix.Fsetxattr(int(f.Fd()), name, []byte(value), 0))
 }
 
-// attrError returns errors.ErrUnsupported where a file system has no extended attributes. Some
-// user-space ones, such as mounts by rclone, have an input/output error for that.
+// attrError returns errors.ErrUnsupported if a file system has no extended attributes. Some
+// user-space file systems, such as rclone mounts, report that as an I/O error.
 func attrError(call string, err error) error {
 	if errors.Is(err, unix.EIO) {
 		return errors.ErrUnsupported

@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestMissingFeatures: what file systems say that have no links or no extended attributes.
+// TestMissingFeatures covers the errors of file systems that have no links or no extended
+// attributes.
 func TestMissingFeatures(t *testing.T) {
 	for name, errno := range map[string]syscall.Errno{"exFAT": unix.EPERM, "SMB": unix.EOPNOTSUPP, "rclone mount": unix.EIO} {
 		if !isUnsupported(os.NewSyscallError("linkat", errno)) {

@@ -8,7 +8,7 @@ import (
 	"os"
 )
 
-// nonBlock is no flag of open here.
+// nonBlock is 0, because this platform uses no such open flag.
 const nonBlock = 0
 
 // openFile opens a file of the folder; os.Root keeps links in check.
@@ -21,7 +21,7 @@ func reserve(*os.File, int64) error { return nil }
 
 func startWriteback(*os.File, int64, int64) {}
 
-// renameNew refuses: without a system call for it a rename may replace.
+// renameNew is unsupported, because without a special system call a rename may replace a file.
 func renameNew(*folder, string, string) error { return errors.ErrUnsupported }
 
 func isUnsupported(err error) bool { return errors.Is(err, errors.ErrUnsupported) }
@@ -32,13 +32,13 @@ func getAttr(*os.File, string) (string, error) { return "", errors.ErrUnsupporte
 
 func removeAttr(*os.File, string) error { return errors.ErrUnsupported }
 
-// mountOf cannot know.
+// mountOf returns "", because this platform does not identify mounts.
 func mountOf(*os.File) string { return "" }
 
-// isUnlinked cannot know.
+// isUnlinked returns false, because the information is unavailable on this platform.
 func isUnlinked(fs.FileInfo) bool { return false }
 
-// identity knows nothing beyond size and modification time.
+// identity returns only the modification time on this platform.
 func identity(info fs.FileInfo) (inode uint64, changed int64) { return 0, info.ModTime().UnixNano() }
 
 // Umask returns the usual mask.

@@ -40,7 +40,8 @@ func (o *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.P
 		return nil, o.fail(op, up.Name, err)
 	}
 	if known.remounted {
-		// Parts that this machine writes now must be verified where the file system was mounted before.
+		// Parts that this machine writes from now on must be verified on the machine that had the
+		// file system mounted before.
 		if err := o.markDurable(f, int64(known.durableBytes)); err != nil {
 			return nil, o.fail(op, up.Name, err)
 		}
@@ -73,8 +74,9 @@ func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal
 	return nil
 }
 
-// intact returns, in order, the parts whose bytes match the journal. Of several entries for a part
-// it returns the longest that matches, and the newest of these. Trusted parts are not read.
+// intact returns, in order, the parts whose bytes match the journal. If a part has several entries,
+// it returns the longest that matches, and among equally long entries the newest. Trusted parts are
+// not read.
 func (o *Objects) intact(ctx context.Context, f *os.File, journal []storage.Part, trusted map[int]storage.Part) ([]storage.Part, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -139,9 +141,9 @@ func checksum(ctx context.Context, r io.Reader, buf []byte) (contentSum, error) 
 	}
 }
 
-// checkParts verifies parts without reading them: they must be in order and without gaps, have the
-// size and checksum of the object, and be in the journal. It returns those whose bytes may have
-// been overwritten since, because the journal has a newer entry for them.
+// checkParts verifies parts without reading them. They must be in order and without gaps, add up to
+// the size and checksum of the object, and be in the journal. It returns the parts that have a
+// newer journal entry, whose bytes may have been overwritten.
 func checkParts(op, name string, parts, journal []storage.Part, opts storage.CompleteOptions) (unverified []storage.Part, err error) {
 	stored := make(map[storage.Part]bool, len(journal))
 	newest := make(map[int]storage.Part, len(journal))

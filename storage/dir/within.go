@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Within returns the same store for names below roots that do not lead into the excluded folders, not
-// even through symbolic links. Without roots, no name is allowed. All paths are absolute and clean.
+// Within returns the same store, restricted to names that are below roots and do not lead into the
+// excluded folders, even through symbolic links. Without roots, no name is allowed. All paths are
+// absolute and clean.
 func (o *Objects) Within(roots, excluded []string) *Objects {
 	other := *o
 	other.roots, other.excluded, other.folders = append([]string{}, roots...), slices.Clone(excluded), newFolders()

@@ -13,8 +13,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// minWriteback is the size in bytes from which a part is written to the disk at once. Smaller files
-// are synced soon anyway.
+// minWriteback is the minimum size in bytes of a part that is written to the disk immediately.
+// Smaller files are synced soon anyway.
 const minWriteback = 1 << 20
 
 // maxWrite is the largest number of bytes in one write. Linux backs a larger write with a larger
@@ -30,16 +30,16 @@ type partWriter struct {
 	p    *objectFolder
 	file *os.File
 	up   storage.Upload
-	// number and offset say where the part lies, size how long it may get.
+	// number and offset give the position of the part, and size is its maximum length.
 	number       int
 	offset, size int64
 
-	// buf comes from the pool; its first buffered bytes are not yet written. It is nil after
-	// Commit or Discard.
+	// buf comes from the pool; buf[:buffered] is not yet written. It is nil after Commit or
+	// Discard.
 	buf      []byte
 	buffered int
-	// length counts all bytes, including a beginning that was committed before and those in buf;
-	// crc is their checksum.
+	// length counts all bytes, including a previously committed prefix and the bytes in buf. crc is
+	// their checksum.
 	length int64
 	crc    uint64
 	// part is the result once committed.

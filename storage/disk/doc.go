@@ -1,3 +1,3 @@
-// Package disk has what packages share that keep files on a local disk: syncing, file locks, and
-// the meaning of system errors.
+// Package disk contains helpers for packages that keep files on a local disk: syncing, file locks,
+// and the classification of system errors.
 package disk

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lock waits for the exclusive lock of f. It ends with [Unlock], with f.Close or with
-// the process.
+// Lock waits for the exclusive lock on f. The lock is released by [Unlock], by f.Close, or when the
+// process exits.
 func Lock(f *os.File) error { return flock(f, unix.LOCK_EX) }
 
 // TryLock takes the exclusive lock of f and returns whether it was free.

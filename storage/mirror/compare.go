@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// statBoth carries out the action Stat.
+// statBoth executes the action Stat.
 func (t *task) statBoth(ctx context.Context) error {
 	source, destination := t.Source, t.Destination
 	if !exact(source) || source.ModTime.IsZero() {
@@ -32,11 +32,12 @@ func (t *task) statBoth(ctx context.Context) error {
 	return nil
 }
 
-// verify carries out the action Verify with the cheapest proof. If a proof would cost as much as a
-// copy, the files count as different.
+// verify executes the action Verify with the cheapest proof. If a proof would cost as much as a
+// copy, the files are treated as different.
 func (t *task) verify(ctx context.Context) error {
 	was, thorough := t.Synced, t.rules.Compare == tree.CompareChecksum
-	// Only a comparison can tell whether a destination that must not be replaced is an error.
+	// If the destination must not be replaced, only a comparison can show whether its existence is
+	// an error.
 	mustKnow := thorough || t.rules.IfExists == request.IfExistsFail || t.rules.IfExists == request.IfExistsSkip || t.backup != nil
 	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
 	sourceIsLocal, destinationIsLocal := t.source.files != nil, t.destination.files != nil
@@ -88,8 +89,8 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 	return t.confirm(ctx, recorded(t.Source, source.version), there, source)
 }
 
-// differs decides again if an error says that a file is missing or has another checksum, and returns
-// any other error.
+// differs decides on the entry again if err means that a file is missing or has a different
+// checksum. It returns any other error.
 func (t *task) differs(err error) error {
 	if e, ok := err.(*errcode.Error); isMissing(err) || ok && e.Code == errcode.Mismatch { //nolint:errorlint // a reader returns it
 		t.rules.Differs(&t.Entry)
@@ -98,7 +99,7 @@ func (t *task) differs(err error) error {
 	return err
 }
 
-// confirm ends the entry for two versions that have the content that was read.
+// confirm ends the entry when both versions have the content that was read.
 func (t *task) confirm(ctx context.Context, source, destination tree.Version, read *reader) error {
 	destination, err := t.keepMode(ctx, destination)
 	if err != nil {
@@ -110,8 +111,8 @@ func (t *task) confirm(ctx context.Context, source, destination tree.Version, re
 	return nil
 }
 
-// keepMode gives the destination the permissions of the source if the sync keeps them, and returns
-// the version that the destination then has.
+// keepMode copies the source's permissions to the destination if the sync preserves permissions,
+// and returns the resulting version of the destination.
 func (t *task) keepMode(ctx context.Context, v tree.Version) (tree.Version, error) {
 	x := t.destination
 	if !t.spec.Perms || x.files == nil {
@@ -156,8 +157,8 @@ func digest(r *reader, err error, md5 string) (*reader, error) {
 	return r, r.drain()
 }
 
-// existing returns the version of a file that has taken the name of a new file, if both have the same
-// content.
+// existing returns the version of a file that unexpectedly exists under the name of a new file, if
+// both have the same content.
 func (t *task) existing(ctx context.Context, source *reader) (tree.Version, error) {
 	if err := t.checkSpelling(ctx); err != nil {
 		return tree.Version{}, err
@@ -172,8 +173,8 @@ func (t *task) existing(ctx context.Context, source *reader) (tree.Version, erro
 	return t.keepMode(ctx, r.version)
 }
 
-// checkSpelling fails if the file at the destination has another name that the destination takes for
-// the same, as file systems do that ignore case or Unicode normalization.
+// checkSpelling fails if the file at the destination has a differently spelled name that the
+// destination treats as equal. File systems that ignore case or Unicode normalization do that.
 func (t *task) checkSpelling(ctx context.Context) error {
 	x := t.destination
 	if x.scheme.HasBuckets() {

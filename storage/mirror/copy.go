@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// copy carries out the action Copy. The action stays pending for a large file.
+// copy executes the action Copy. The action stays pending for a large file.
 func (t *task) copy(ctx context.Context) error {
 	switch {
 	case t.Source.Kind == tree.Link:
@@ -52,7 +52,8 @@ func (t *task) copy(ctx context.Context) error {
 	return explainObstacle(err)
 }
 
-// explainObstacle names the way out if a write fails because of what the destination has at its path.
+// explainObstacle adds a remedy to the error of a write that is blocked by an existing entry on the
+// destination path.
 func explainObstacle(err error) error {
 	if errors.Is(err, storage.ErrNotFile) || errors.Is(err, storage.ErrNotFolder) {
 		return errcode.Errorf(errcode.PathInvalid, "the destination has a folder in place of this file, or a file or link in place of one of its folders; remove that from the destination")
@@ -84,7 +85,8 @@ func (t *task) succeed(source *reader, destination tree.Version) {
 	t.Succeed(t.Outcome, synced)
 }
 
-// makeRoom asks the guard, backs up the destination, and removes a local link that a file replaces.
+// makeRoom calls the guard, backs up the destination, and removes a local link that a file
+// replaces.
 func (t *task) makeRoom(ctx context.Context) error {
 	if err := t.guard(ctx); err != nil || t.Destination == nil {
 		return err
@@ -127,8 +129,8 @@ func (t *task) copyLink(ctx context.Context) error {
 	return nil
 }
 
-// copyOnServer lets an S3 server copy the file, if both ends are on that server and nothing needs the
-// content. After a refusal the content is copied as usual.
+// copyOnServer lets an S3 server copy the file, if both ends are on that server and the content
+// does not have to be read. After a refusal the content is copied as usual.
 func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	copier, ok := t.destination.Backend.(backend.Copier)
 	if !ok || !t.source.scheme.HasBuckets() || t.source.folder.Account != t.destination.folder.Account || t.Source.ETag == "" ||
@@ -176,7 +178,7 @@ func (t *task) recover(ctx context.Context) error {
 		return nil //nolint:nilerr // copying reports the error
 	}
 	if x.files != nil {
-		// A local file keeps its token when somebody writes to it, but gets a new time.
+		// A local file keeps its token when another program writes to it, but gets a new time.
 		if !info.ModTime.Before(t.rules.Started) && !info.ModTime.Truncate(t.Source.Precision).Equal(t.Source.ModTime) {
 			return nil
 		}

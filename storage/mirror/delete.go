@@ -13,9 +13,10 @@ import (
 	"godwit/transfer/tree"
 )
 
-// Delete carries out the action Delete, as [Mirror.Apply] does the others, and removes the folders
-// that become empty. A file is kept if its destination has changed since the listing. Its entry fails
-// if the source has the file after all, because the listing was wrong or is out of date.
+// Delete executes the action Delete, as [Mirror.Apply] executes the other actions, and removes the
+// folders that become empty. A file is kept if it has changed at the destination since the listing.
+// An entry fails if the source turns out to have the file, because the listing was wrong or is out
+// of date.
 func (m *Mirror) Delete(ctx context.Context, entries []tree.Entry, hooks Hooks) error {
 	p := m.newPage(entries, hooks)
 	if err := p.run(ctx, entries, func(e *tree.Entry) bool { return e.Action == tree.Delete }, (*task).delete); err != nil {
@@ -128,7 +129,7 @@ func (t *task) unchanged(now *tree.Version) bool {
 	return matches(&listed, now)
 }
 
-// backUp puts a copy of the destination, which has a version, into the backup folder.
+// backUp copies the destination, whose version is v, into the backup folder.
 func (t *task) backUp(ctx context.Context, v *tree.Version) error {
 	x := t.destination
 	if x.files != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// attempts is how often an entry is tried if its errors are temporary.
+	// attempts is how many times an entry is attempted if its errors are temporary.
 	attempts   = 4
 	retryDelay = 50 * time.Millisecond
 	// maxStreak is how many entries in a row may use up their attempts before the page stops.
@@ -50,8 +50,8 @@ func stopping(err error) error {
 	return stopError{err}
 }
 
-// try carries out an action, again after temporary errors. It fails the entry, or returns an error
-// that stops the page.
+// try executes an action, and retries it after temporary errors. If the action keeps failing, try
+// fails the entry or returns an error that stops the page.
 func (t *task) try(ctx context.Context, action func(*task, context.Context) error) error {
 	for attempt := 1; ; attempt++ {
 		err := action(t, ctx)
@@ -84,8 +84,8 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 	}
 }
 
-// isOutage tells a server that is unavailable from a file that always fails, which must not hold up
-// the run forever.
+// isOutage distinguishes an unavailable server from a file that always fails. Such a file must not
+// block the run forever.
 func (t *task) isOutage(ctx context.Context) bool {
 	if t.streak.Add(1) > maxStreak {
 		return true

@@ -105,7 +105,7 @@ func indexPages(top string) http.HandlerFunc {
 	}
 }
 
-// place starts a server whose folder name does not exist yet.
+// place starts a server on which the folder with the given name does not exist yet.
 func (w *world) place(scheme, name string) *place {
 	top := w.TempDir()
 	p := &place{world: w, folder: filepath.Join(top, name), clock: time.Now().Add(-time.Hour)}
@@ -232,7 +232,8 @@ func (p *pair) plan() (entries []tree.Entry) {
 	return entries
 }
 
-// finish carries out entries and compares "path=outcome" of all that are not unchanged.
+// finish executes entries, and compares want with the "path=outcome" of every entry whose outcome
+// is not unchanged.
 func (p *pair) finish(entries []tree.Entry, hooks mirror.Hooks, want ...string) {
 	p.Helper()
 	must(p.T, p.Apply(p.Context(), entries, hooks))

@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// hiddenIn returns a function that reports whether a path below a folder belongs to the node, or nil.
+// hiddenIn returns a function that reports whether a path below a folder belongs to the node. The
+// result may be nil.
 func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(path string) bool {
 	switch {
 	case followLinks && backends.Rules != nil: // any path may lead there
@@ -24,8 +25,8 @@ func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 // another namespace.
 func (m *Mirror) HidesSource(path string) bool { return m.source.hiddenPart(path) != "" }
 
-// guardWrites replaces the files of the source that would be written among the node's own files by
-// a gap.
+// guardWrites yields a gap in place of the source files that would be written among the node's own
+// files.
 func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {
 	reported := ""
 	return func(f tree.File) bool {

@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// prepareLarge does what a transfer would not: it gets an exact version of the source, refuses a path
-// through a local link, and makes the backup.
+// prepareLarge performs the steps that a transfer would not: it gets an exact version of the
+// source, refuses a path through a local link, and creates the backup.
 func (t *task) prepareLarge(ctx context.Context) error {
 	if !exact(t.Source) {
 		if v, err := t.source.stat(ctx, t.Path); err != nil {
@@ -49,8 +49,8 @@ func (m *Mirror) Finish(ctx context.Context, e *tree.Entry) error {
 	})
 }
 
-// FinishExisting is [Mirror.Finish] for a new file whose name was taken. The entry succeeds if both
-// files have the same content.
+// FinishExisting is like [Mirror.Finish], for a new file whose name already existed. The entry
+// succeeds if both files have the same content.
 func (m *Mirror) FinishExisting(ctx context.Context, e *tree.Entry) error {
 	return m.one(ctx, e, func(t *task, ctx context.Context) error {
 		r, err := t.readSource(ctx, "")

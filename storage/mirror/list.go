@@ -105,7 +105,8 @@ func (l *lister) list(ctx context.Context) *errcode.Error {
 	return nil
 }
 
-// listed returns which of some sorted paths a new listing has, spelled exactly so.
+// listed lists the folder again and returns which of the sorted paths it contains, with exactly
+// that spelling.
 func (x *end) listed(ctx context.Context, paths []string) (map[string]bool, error) {
 	found := map[string]bool{}
 	opts := backend.ListOptions{Recursive: true, Skip: func(path string) bool {

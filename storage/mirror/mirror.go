@@ -1,9 +1,9 @@
-// Package mirror does the input and output of a sync, for every pair of backends. Package tree makes
-// the decisions.
+// Package mirror does the input and output of a sync, for every pair of backends. Package tree
+// makes the decisions.
 //
-// [Mirror.ListSource] and [Mirror.ListDestination] feed the plan. [Mirror.Apply] and [Mirror.Delete]
-// carry out the entries of one page. A small file is read into memory, checked, and written at once;
-// a large file is left to the caller.
+// [Mirror.ListSource] and [Mirror.ListDestination] feed the plan. [Mirror.Apply] and
+// [Mirror.Delete] execute the entries of one page. A small file is read into memory, checked, and
+// written in one step; a large file is left to the caller.
 //
 // An error that concerns one file fails its entry. An error that would fail every file stops the
 // page and leaves its entries pending; see [StopsRun].
@@ -37,8 +37,8 @@ type Mirror struct {
 	// backup is nil without a backup folder.
 	backup *end
 	header http.Header
-	// noServerCopy is set once the server has refused a copy, unconditional once it has refused a
-	// conditional write, and loggedIn once an entry has ended without a refused login.
+	// noServerCopy is set once the server has refused a copy. unconditional is set once it has
+	// refused a conditional write. loggedIn is set once an entry has ended without a refused login.
 	noServerCopy, unconditional, loggedIn atomic.Bool
 }
 
@@ -54,7 +54,7 @@ type end struct {
 	growing bool
 	// inPlace writes to a file server without a temporary file.
 	inPlace bool
-	// hidden reports whether a path belongs to the node itself; nil if none can.
+	// hidden reports whether a path belongs to the node itself. It is nil if no path can.
 	hidden func(path string) bool
 }
 
@@ -121,7 +121,7 @@ func (x *end) at(path string) backend.Location {
 func (x *end) name(path string) string { return locator.NameInStore(x.folder.URL) + path }
 
 // token marks the file that this run writes to a path, and names its temporary file. Paths that a
-// destination takes for the same have different tokens, so that they never share a temporary file.
+// destination treats as equal have different tokens, so that they never share a temporary file.
 func (m *Mirror) token(path string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", m.spec.Name, m.rules.Run, m.rules.Started.Unix(), path))
 	return hex.EncodeToString(sum[:8])

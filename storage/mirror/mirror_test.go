@@ -70,7 +70,7 @@ func (p *pair) copyChangeDelete() {
 	}
 }
 
-// The entries of a page are carried out twice, as after a crash before their results were recorded.
+// The entries of a page are executed twice, as after a crash before their results were recorded.
 func TestRepeatedPage(t *testing.T) {
 	for _, destination := range destinations {
 		t.Run(destination, func(t *testing.T) {
@@ -417,7 +417,7 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 	}
 }
 
-// Taking the file for a copy of the source would let the deletion of its other spelling remove it.
+// If the file were treated as a copy of the source, deleting its other spelling would remove it.
 func TestDestinationThatIgnoresCase(t *testing.T) {
 	p := newPair(t, "file", "webdav")
 	p.from.put("Name", "x")

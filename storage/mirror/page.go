@@ -14,8 +14,8 @@ import (
 // Hooks connect the work on a page to its caller. All fields are optional. An error of a hook stops
 // the page.
 type Hooks struct {
-	// Concurrency is how many entries use connections at a time; 0 for [Mirror.Concurrency]. As many
-	// again may wait for the disk.
+	// Concurrency is how many entries use connections at a time; 0 means [Mirror.Concurrency]. The
+	// same number of additional entries may wait for the disk.
 	Concurrency int
 	// Resumed reports that an earlier call with these entries may have been interrupted.
 	Resumed bool
@@ -30,7 +30,7 @@ type Hooks struct {
 	Done, Large func(i int, e tree.Entry)
 }
 
-// page is one call with entries.
+// page is the state of one call that processes entries.
 type page struct {
 	*Mirror
 	hooks Hooks
@@ -53,12 +53,12 @@ type task struct {
 	doubt bool
 	// whole reports that the server has reported a wrong size for the source.
 	whole bool
-	// release gives the connections back; nil if the task has none.
+	// release releases the task's connections. It is nil if the task has none.
 	release func()
 }
 
-// Apply carries out the actions Copy, Stat and Verify, and changes the entries in place. After an
-// error, which concerns the whole run, the entries that have not ended are still pending.
+// Apply executes the actions Copy, Stat and Verify, and changes the entries in place. A returned
+// error concerns the whole run, and the entries that have not ended are still pending.
 func (m *Mirror) Apply(ctx context.Context, entries []tree.Entry, hooks Hooks) error {
 	pending := func(e *tree.Entry) bool { return e.Action != tree.NoAction && e.Action != tree.Delete }
 	return m.newPage(entries, hooks).run(ctx, entries, pending, (*task).apply)
@@ -77,7 +77,7 @@ func (m *Mirror) newPage(entries []tree.Entry, hooks Hooks) *page {
 
 func (p *page) run(ctx context.Context, entries []tree.Entry, selects func(*tree.Entry) bool, action func(*task, context.Context) error) error {
 	var next atomic.Int64
-	// step carries out the next entry, and reports whether there was one.
+	// step executes the next entry, and reports whether there was one.
 	step := func(ctx context.Context) (bool, error) {
 		i := int(next.Add(1)) - 1
 		for i < len(entries) && !selects(&entries[i]) {
@@ -105,7 +105,8 @@ func (p *page) run(ctx context.Context, entries []tree.Entry, selects func(*tree
 	if p.destination.files != nil {
 		workers *= 2
 	}
-	// An error of one entry lets the others finish, so that they leave nothing behind.
+	// After an error in one entry the other entries still finish, so that they leave nothing
+	// behind.
 	var group errgroup.Group
 	for range min(workers, len(entries)) {
 		group.Go(panics.Func(ctx, func() (err error) {
@@ -167,7 +168,7 @@ func (p *page) guard(ctx context.Context) error {
 	return stopping(p.hooks.Guard(ctx))
 }
 
-// apply carries out actions until the entry has ended or is left to the caller.
+// apply executes actions until the entry has ended or is left to the caller.
 func (t *task) apply(ctx context.Context) error {
 	if err := t.connect(ctx); err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// chunkSize is the most that one read takes, so that a rate limit is smooth.
+// chunkSize is the maximum size of one read, so that a rate limit is smooth.
 const chunkSize = 128 << 10
 
 // buffers bounds the content that all syncs of the process hold in memory.
@@ -200,15 +200,15 @@ func (t *task) checkResponse(r *reader) error {
 	return nil
 }
 
-// sourceFailed ends the entry as vanished if an error says that its source is gone, and returns any
-// other error.
+// sourceFailed ends the entry as vanished if the error means that its source is gone, and returns
+// any other error.
 func (t *task) sourceFailed(ctx context.Context, err error) error {
 	t.whole = t.whole || errors.Is(err, &errcode.Error{Code: errcode.WrongSize})
 	if !isMissing(err) {
 		return err
 	}
-	// Web and FTP servers also report files as missing that they refuse to send, and all files are
-	// missing once the source is unmounted.
+	// Web and FTP servers also report a file as missing if they refuse to send it, and all files
+	// are missing once the source is unmounted.
 	if !t.source.scheme.HasBuckets() {
 		listed, listErr := t.stillListed(ctx)
 		switch {
@@ -224,7 +224,7 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 	return nil
 }
 
-// stillListed lists the paths of the page at the source again, once for the page.
+// stillListed lists the page's paths at the source again, at most once per page.
 func (t *task) stillListed(ctx context.Context) (listed bool, err error) {
 	t.relistMu.Lock()
 	defer t.relistMu.Unlock()

@@ -67,7 +67,7 @@ func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
 	return file.Describe(info, target), nil
 }
 
-// isMissing reports whether an error says that a file does not exist.
+// isMissing reports whether an error means that a file does not exist.
 func isMissing(err error) bool {
 	if e, ok := errors.AsType[*errcode.Error](err); ok && (e.Code == errcode.SourceMissing || e.Status == http.StatusNotFound || e.Status == http.StatusGone) {
 		return true

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// isExists reports whether a write has found its name taken.
+// isExists reports whether a write failed because its name already exists.
 func isExists(err error) bool {
 	return err != nil && backend.AsError(err).Code == errcode.DestExists
 }
@@ -72,8 +72,8 @@ func (x *end) written(ctx context.Context, path string) (tree.Version, error) {
 	return *v, nil
 }
 
-// upload returns an upload to a file server. The name of its temporary file follows from the token,
-// so that a later attempt finds that file without a record.
+// upload returns an upload to a file server. The name of its temporary file is derived from the
+// token, so that a later attempt finds that file without a record.
 func (x *end) upload(name, token string) (*upload.Upload, error) {
 	at := x.at(name)
 	destination, err := url.Parse(at.URL)

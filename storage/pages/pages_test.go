@@ -285,7 +285,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// destination is a listing whose file "rotten" has other content than the index says.
+// destination is a listing in which the content of the file "rotten" differs from the index.
 type destination []tree.File
 
 func (d destination) ListDestination(context.Context, string) iter.Seq[tree.File] {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// verifyChunk is the number of entries that Verify yields at once.
+	// verifyChunk is the number of entries that Verify yields at a time.
 	verifyChunk = 256
 	// maxFailurePages bounds the pages that Failures reads.
 	maxFailurePages = 64
@@ -85,7 +85,7 @@ type Destination interface {
 	ListDestination(ctx context.Context, after string) iter.Seq[tree.File]
 	// VerifyContent reads a file and returns its CRC-64/NVME.
 	VerifyContent(ctx context.Context, path string) (uint64, error)
-	// Concurrency is the number of files that may be read at once.
+	// Concurrency is the number of files that may be read concurrently.
 	Concurrency() int
 }
 
@@ -123,7 +123,7 @@ func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Filte
 	}
 }
 
-// readContent carries out the action Verify. A file that cannot be read fails its entry.
+// readContent executes the action Verify. A file that cannot be read fails its entry.
 func readContent(ctx context.Context, d Destination, entries []tree.Entry) error {
 	var group errgroup.Group
 	group.SetLimit(d.Concurrency())

@@ -31,14 +31,14 @@ const Root = "pages/"
 const (
 	// hashBytes is the length of the part of the SHA-256 that names a page.
 	hashBytes = 16
-	// writeAttempts is how often a write with an unknown outcome is sent.
+	// writeAttempts is how many times a write with an unknown outcome is sent.
 	writeAttempts = 3
 	// maxKnown is the number of pages of the index that a store remembers.
 	maxKnown = 256
 )
 
-// Prefix returns the beginning of the keys of a sync's pages. A sync that is removed and created
-// again gets another prefix.
+// Prefix returns the key prefix of a sync's pages. A sync that is removed and created again gets a
+// different prefix.
 func Prefix(name string, created time.Time) string {
 	return Root + name + "." + strconv.FormatInt(created.UnixMilli(), 10) + "/"
 }
@@ -49,8 +49,9 @@ type Store struct {
 	prefix  string
 
 	mu sync.Mutex
-	// known are the names of the pages that Index has read last, oldest first. Only the run
-	// knownIn may refer to them, because a sweep may remove them afterwards; 0 until a run asks.
+	// known holds the names of the pages that Index has read most recently, oldest first. Only the
+	// run knownIn may refer to them, because a sweep may remove them afterwards. knownIn is 0 until
+	// a run asks for them.
 	known   []string
 	knownIn int64
 }

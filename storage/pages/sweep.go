@@ -18,12 +18,13 @@ import (
 const (
 	// listLimit is the number of keys in one request for a listing.
 	listLimit = 1000
-	// parallelDeletes is the number of pages that are removed at once.
+	// parallelDeletes is the number of pages that are removed concurrently.
 	parallelDeletes = 8
 )
 
-// Sweep removes the pages that the runs up to through have written and that no table in keep names.
-// Those runs must have ended for good, and keep must include the index. Later runs may be active.
+// Sweep removes the pages that were written by runs numbered at most through and that no table in
+// keep refers to. Those runs must have ended permanently, and keep must include the index. Later
+// runs may be active.
 func (s *Store) Sweep(ctx context.Context, through int64, keep ...tree.Table) error {
 	named := make(map[string]bool)
 	for _, table := range keep {

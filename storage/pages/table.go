@@ -17,7 +17,7 @@ const (
 	// fanOut is the number of references in a page of a table. A table of 100 million paths has three
 	// levels.
 	fanOut = 64
-	// readAhead is the number of pages that an iterator requests at once.
+	// readAhead is the number of pages that an iterator requests concurrently.
 	readAhead = 8
 )
 
@@ -47,10 +47,10 @@ func (s *Store) Append(ctx context.Context, run int64, table tree.Table, refs ..
 
 // Query selects pages of a table. The zero value selects all of them.
 type Query struct {
-	// After leaves out the pages that have no later path.
+	// After omits the pages that have no path after this one.
 	After string
-	// Where leaves out the pages for whose counts it returns false. It is also called with sums of
-	// pages, and must return true for a sum if it does for a part.
+	// Where omits the pages for whose counts it returns false. It is also called with the summed
+	// counts of several pages, and must return true for a sum if it does for any of those pages.
 	Where func(tree.Counts) bool
 }
 

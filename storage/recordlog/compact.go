@@ -18,17 +18,18 @@ var (
 )
 
 // compaction copies the newest entry of each key to a new file, which then replaces the log. Most
-// entries are copied while others write; entries that are appended meanwhile are copied under the
-// lock.
+// entries are copied while other writers continue; entries that are appended in the meantime are
+// copied under the lock.
 //
-// After a crash there is the old log or the new one, which was synced before it was renamed. A
-// process that has appended to the old file may still sync that: the entry is in the new file too.
+// A crash leaves either the old log or the new one, which was synced before it was renamed. A
+// process that has appended to the old file may still sync that file, which is safe because the
+// entry is in the new file too.
 type compaction struct {
 	l *Log
-	// old is copied up to at.
+	// old is the view of the old log, which has been copied up to offset at.
 	old *view
 	at  int64
-	// next is the view of the new file, buf what has not been written to it yet.
+	// next is the view of the new file, and buf holds the bytes not yet written to it.
 	next *view
 	buf  []byte
 }
@@ -51,7 +52,7 @@ func (l *Log) compactIfDue() {
 	})
 }
 
-// compact replaces the log while others write.
+// compact replaces the log while other writers continue.
 func (l *Log) compact() error {
 	l.mu.RLock()
 	old, end := l.view.retain(), l.view.end
@@ -81,7 +82,7 @@ func (l *Log) compact() error {
 	return err
 }
 
-// rewrite replaces a log after a failed sync by a copy of everything that can be read. That may
+// rewrite replaces the log, after a failed sync, with a copy of all readable entries. These may
 // include writes whose outcome was reported as unknown. The lock and mu are held.
 func (l *Log) rewrite() error {
 	if err := l.reload(); err != nil {
@@ -202,8 +203,8 @@ func (c *compaction) addDamage(key string, hash, seq uint64) {
 	c.next.add(scanned{kind: foundEntry, off: c.next.end, size: int64(len(c.buf) - start), seq: seq, head: h, key: key, hash: hash})
 }
 
-// isLive reports whether e is the newest entry of its key. Damage is an error unless it was known
-// before, because it must not be lost. The caller guards the old view.
+// isLive reports whether e is the newest entry of its key. Newly found damage is an error, because
+// the compaction must not hide it. The caller guards the old view.
 func (c *compaction) isLive(e scanned) (bool, error) {
 	s, ok := c.old.keys.get(e.key)
 	pointed := ok && s.offset == e.off
@@ -328,8 +329,8 @@ func (c *compaction) publish() error {
 	return nil
 }
 
-// switchTo makes v, the view of the file that was just renamed, the current one and syncs the
-// folder. If that fails, the file is treated as one whose sync failed. The lock and mu are held.
+// switchTo makes v, the view of the file that was just renamed, the current view and syncs the
+// folder. A failure is handled like a failed sync of the file. The lock and mu are held.
 func (l *Log) switchTo(v *view) {
 	_ = disk.Unlock(v.f)
 	l.replace(v)

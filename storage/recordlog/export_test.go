@@ -33,8 +33,8 @@ func (l *Log) Generation() uint64 {
 	return l.view.header.generation
 }
 
-// WaitForCompaction returns when this process neither compacts nor is about to, which is decided
-// shortly after a write has returned.
+// WaitForCompaction waits until this process is neither compacting nor about to compact. The
+// decision to compact is made shortly after a write has returned.
 func (l *Log) WaitForCompaction() {
 	l.queue.busy.Lock()
 	//nolint:staticcheck // empty on purpose: the decision is made while it is held

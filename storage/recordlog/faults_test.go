@@ -168,7 +168,7 @@ func TestReadsWaitForTheSync(t *testing.T) {
 	var wg sync.WaitGroup
 	wg.Go(func() { create(t, l, "k", "body") })
 	<-syncing
-	// Another process syncs itself, because the writer may have died.
+	// Another process syncs the log on its own, because the writer may have died.
 	wantBody(t, other, "k", "body")
 	if !synced {
 		t.Error("another process answered with a write that nobody had synced")
@@ -239,7 +239,7 @@ func TestShortAppend(t *testing.T) {
 	}
 }
 
-// liveOf counts what a view should have counted.
+// liveOf computes the expected value of the view's live counter.
 func liveOf(l *Log) (live int64) {
 	l.view.keys.ascend("", func(s location) bool {
 		live += int64(s.size)

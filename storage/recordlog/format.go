@@ -62,10 +62,9 @@ var (
 type logHeader struct {
 	// generation counts the compactions of the store.
 	generation uint64
-	// base is a sequence: the file was synced with all entries up to it before it
-	// was renamed.
+	// base is the sequence number up to which all entries were synced before the file was renamed.
 	base uint64
-	// length is the size of the file then, in bytes.
+	// length is the size of the file at that time, in bytes.
 	length int64
 	marks  logMarks
 }
@@ -81,7 +80,7 @@ func newMarks() (m logMarks) {
 	return m
 }
 
-// encode returns the header as it lies at the beginning of the file.
+// encode returns the header as it is stored at the beginning of the file.
 func (h logHeader) encode() []byte {
 	b := make([]byte, 0, logStart)
 	b = append(b, logMagic...)
@@ -128,8 +127,8 @@ type entryHeader struct {
 // size is the length of the whole entry in bytes.
 func (h entryHeader) size() int { return entryFixed + h.keyLen + h.bodyLen }
 
-// version returns the version of a record. The random bytes distinguish entries if a sequence is
-// used again after a power loss.
+// version returns the version of a record. The random bytes distinguish entries if a sequence
+// number is reused after a power loss.
 func version(seq, random uint64) storage.Version {
 	var b [16]byte
 	binary.BigEndian.PutUint64(b[:], seq)
@@ -156,13 +155,13 @@ func appendEntry(b []byte, m logMarks, h entryHeader, key string, body []byte) [
 	return appendFooter(b, m, footer{hash: hashKey(key), seq: h.seq, size: len(b) - start + entryFoot})
 }
 
-// headChecksum covers the head of an entry and its key, which b ends with.
+// headChecksum returns the checksum of an entry's head and key. b ends with the key.
 func headChecksum(b []byte) uint64 {
 	return crc64nvme.Update(crc64nvme.Checksum(b[:entryHead-8]), b[entryHead:])
 }
 
-// decodeHead reads the head of the entry that b begins with. need is how many bytes
-// that takes; if b has fewer, ok is false.
+// decodeHead decodes the head of the entry at the start of b. need is the number of bytes required;
+// if b is shorter, ok is false.
 func decodeHead(b []byte, m logMarks) (h entryHeader, need int, ok bool) {
 	if len(b) < entryHead {
 		return h, entryHead, false

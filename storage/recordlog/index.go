@@ -56,7 +56,7 @@ func (k *index) get(key string) (location, bool) {
 	return k.blocks[block][at], true
 }
 
-// set adds or replaces a location and returns the one before.
+// set adds or replaces a location and returns the previous location.
 func (k *index) set(s location) (old location, replaced bool) {
 	if len(k.blocks) == 0 {
 		k.blocks = [][]location{append(make([]location, 0, blockSize+1), s)}
@@ -137,8 +137,7 @@ func (k *index) list(prefix, startAfter string, limit int) []string {
 	return keys
 }
 
-// ascend calls visit for the locations from a key on, in order, until it returns
-// false.
+// ascend calls visit for the locations in order, starting at a key, until visit returns false.
 func (k *index) ascend(from string, visit func(location) bool) {
 	if len(k.blocks) == 0 {
 		return

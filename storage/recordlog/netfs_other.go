@@ -2,5 +2,5 @@
 
 package recordlog
 
-// networkFileSystem cannot tell.
+// networkFileSystem returns "", because this platform has no such check.
 func networkFileSystem(string) string { return "" }

@@ -12,7 +12,7 @@ type notes struct {
 	f *os.File
 }
 
-// Each note is a number and its complement, written at once.
+// Each note is a number and its complement, written in a single write.
 const (
 	durableAt    = 0
 	syncFailedAt = 16
@@ -26,23 +26,23 @@ func openNotes(f *os.File) (notes, error) {
 	return notes{f}, err
 }
 
-// read returns the two notes, 0 where one was never written.
+// read returns the two notes; a note that was never written is 0.
 //
-// durable is a sequence: everything up to it has been synced. It must be read
-// before the log is, which then holds all these entries.
+// durable is the sequence number up to which everything has been synced. It must be read before the
+// log, so that the log contains all these entries.
 //
-// failedGeneration is the generation of a log of which a sync has failed. What can still be
-// read of that file may not be on the disk although later syncs succeed, so nothing
-// in it is acknowledged any more.
+// failedGeneration is the generation of a log whose sync has failed. Data that can still be read
+// from that file may not be on the disk even if later syncs succeed, so nothing in the file is
+// acknowledged any more.
 func (n notes) read() (durable, failedGeneration uint64) {
 	b := make([]byte, notesSize)
-	// A short file is one in which nothing was noted yet.
+	// A short file means that no note was written yet.
 	_, _ = n.f.ReadAt(b, 0)
 	return decodeNote(b[durableAt:]), decodeNote(b[syncFailedAt:])
 }
 
 // setDurable records that everything up to seq has been synced, unless a higher number is recorded
-// already. Of two concurrent processes the one with the lower number may win, which is also true.
+// already. If two processes race, the lower number may win, which is still correct.
 func (n notes) setDurable(seq, noted uint64) error {
 	if seq <= noted {
 		return nil

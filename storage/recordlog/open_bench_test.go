@@ -105,8 +105,8 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// BenchmarkCompaction writes the log of 100,000 records anew while 16 writers
-// go on, and reports the longest any of their writes took.
+// BenchmarkCompaction compacts a log of 100,000 records while 16 writers continue, and reports the
+// duration of their slowest write.
 func BenchmarkCompaction(b *testing.B) {
 	l := openLog(b, b.TempDir())
 	keys, versions := fillLog(b, l, 100_000)

@@ -17,7 +17,7 @@ const (
 	opCreate opKind = iota
 	opSwap
 	opDelete
-	// opBarrier waits until a sequence is durable, without writing.
+	// opBarrier waits until a sequence number is durable, without writing.
 	opBarrier
 	// opRun runs a function while neither this process nor another one writes.
 	opRun
@@ -25,7 +25,7 @@ const (
 
 // op is an operation and its outcome.
 type op struct {
-	// name and key are named in errors.
+	// name and key appear in errors.
 	name, key string
 	kind      opKind
 	body      []byte
@@ -34,7 +34,7 @@ type op struct {
 	run func() error
 	ran bool
 
-	// seq is the sequence that must be durable before the outcome is reported.
+	// seq is the sequence number that must be durable before the outcome is reported.
 	seq uint64
 	// wrote: an entry was appended.
 	wrote bool

@@ -21,19 +21,19 @@ const (
 	foundBadBody
 	// foundBadHead: an entry of which only the footer is readable.
 	foundBadHead
-	// foundGap: unreadable bytes, in which entries of unknown keys may lie.
+	// foundGap: unreadable bytes, which may contain entries of unknown keys.
 	foundGap
 )
 
-// scanned is what was read at an offset of the log.
+// scanned is the result of reading the log at an offset.
 type scanned struct {
 	kind foundKind
 	off  int64
 	// size is the length in bytes; 0 for nothing.
 	size int64
-	// seq is the sequence of the entry; for a gap that of the entry after it.
+	// seq is the sequence number of the entry or, for a gap, of the following entry.
 	seq uint64
-	// head is that of an entry whose head is readable.
+	// head is the entry's head, if it is readable.
 	head entryHeader
 	key  string
 	// hash is the hash of the key.
@@ -42,7 +42,7 @@ type scanned struct {
 	raw []byte
 }
 
-// body returns the body of a valid entry that sets one, nil for others.
+// body returns the body of a valid entry that sets a body, and nil for other entries.
 func (e *scanned) body() []byte {
 	if e.kind != foundEntry || e.head.kind != entryPut {
 		return nil
@@ -63,7 +63,7 @@ type scanner struct {
 	bufAt int64
 }
 
-// scanChunk is how many bytes are read at once where as many are there.
+// scanChunk is how many bytes are read at a time, if that many are left.
 const scanChunk = 1 << 20
 
 // bytes returns n bytes at off, fewer at the end of the log. They are valid until the next call.
@@ -105,8 +105,8 @@ func (s *scanner) at(off int64) (scanned, error) {
 	return scanned{kind: foundGap, off: off, size: next.off - off, seq: next.seq}, nil
 }
 
-// entry reads the entry at off. whole is false if its head is not readable, and also if the log
-// ends within it; then its head is set.
+// entry reads the entry at off. whole is false if the head is unreadable or if the log ends within
+// the entry. In the second case e.head is set.
 func (s *scanner) entry(off int64) (e scanned, whole bool, err error) {
 	b, err := s.bytes(off, entryHead)
 	if err != nil {
@@ -140,8 +140,8 @@ func (s *scanner) entry(off int64) (e scanned, whole bool, err error) {
 	return e, true, nil
 }
 
-// footerOf returns the footer of the entry that begins at off. If the first footer
-// after off belongs to another entry, this one has none.
+// footerOf returns the footer of the entry that begins at off. If the first footer after off
+// belongs to a different entry, the entry at off has no footer.
 func (s *scanner) footerOf(off int64) (footer, bool, error) {
 	limit := min(s.size, off+maxEntrySize)
 	for from := off; ; {
@@ -192,7 +192,7 @@ func (s *scanner) find(mark []byte, from, to int64) (int64, error) {
 	return -1, nil
 }
 
-// confirmed reports whether an entry after off says that everything up to seq was synced before.
+// confirmed reports whether an entry after off records that everything up to seq had been synced.
 func (s *scanner) confirmed(off int64, seq uint64) (bool, error) {
 	for {
 		e, err := s.resync(off)

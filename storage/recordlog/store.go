@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// Files of a log. The lock file is never removed: two processes could then lock different files of
-// that name.
+// Files of a log. The lock file is never removed, because two processes could then lock different
+// files with that name.
 const (
 	logName  = "records.log"
 	lockName = "lock"
@@ -26,14 +26,15 @@ const (
 	damagedSuffix = ".damaged-"
 )
 
-// minGarbage is how many bytes of garbage any log may have. Each command reads them.
+// minGarbage is how many bytes of garbage a log may always have. It is small because every command
+// reads the garbage.
 const minGarbage = 2 << 20
 
 // Log is a [storage.RecordStore] in one folder, which several processes of one machine may share.
-// It is created by [Open], and [Log.Close] closes its files. It has no goroutine while nothing is
-// written.
+// It is created by [Open], and [Log.Close] closes its files. It runs no goroutine while there are
+// no writes.
 type Log struct {
-	// root is the folder, path the file in it.
+	// root is the folder, and path is the log file in it.
 	root, path string
 	lock       *os.File
 	notes      notes
@@ -43,10 +44,10 @@ type Log struct {
 	// minGarbage is the constant, or less in tests.
 	minGarbage int64
 
-	// mu guards view and what is in it.
+	// mu guards view and its contents.
 	mu   sync.RWMutex
 	view *view
-	// durable is the newest sequence known to be synced.
+	// durable is the newest sequence number known to be synced.
 	durable atomic.Uint64
 
 	queue queue
@@ -54,7 +55,7 @@ type Log struct {
 	background sync.WaitGroup
 	// compacting is set while a compaction runs.
 	compacting atomic.Bool
-	// retryAt is the amount of garbage in bytes at which a failed compaction is tried again, or 0.
+	// retryAt is the amount of garbage in bytes at which a failed compaction is retried, or 0.
 	retryAt atomic.Int64
 }
 
@@ -78,15 +79,16 @@ func realSystem() systemCalls {
 	}
 }
 
-// Open opens the log in the folder root and creates both where they are missing.
-// It reads the whole log, about a second for a million records. All errors are
-// *[storage.Error]: ErrInvalid when root is not an absolute path, ErrUnsupported
-// on a file system whose locks and renames are known to be unreliable, ErrCorrupt
-// when the log has no readable header.
+// Open opens the log in the folder root, and creates the folder and the log if they are missing. It
+// reads the whole log, which takes about a second for a million records. All errors are of type
+// *[storage.Error]: ErrInvalid if root is not an absolute path, ErrUnsupported on a file system
+// whose locks and renames are known to be unreliable, and ErrCorrupt if the log has no readable
+// header.
 func Open(root string) (*Log, error) { return OpenAndVisit(root, nil) }
 
-// OpenAndVisit is [Open], and calls visit for each write and deletion in the log, the newest of a
-// key last. Body is nil for deletions and damaged entries; it is valid until visit returns.
+// OpenAndVisit is like [Open], but calls visit for each write and deletion in the log; the newest
+// entry of a key comes last. body is nil for deletions and damaged entries, and is valid only until
+// visit returns.
 func OpenAndVisit(root string, visit func(key string, body []byte)) (*Log, error) {
 	if !filepath.IsAbs(root) {
 		return nil, disk.Invalid("open records", root, "the root must be an absolute path")
@@ -125,7 +127,7 @@ func (l *Log) open() error {
 		}
 	}
 	removeAbandoned(l.path + nextSuffix)
-	// The folder may be as new as the log.
+	// The folder may have just been created too.
 	if err := l.sys.syncDir(filepath.Dir(l.root)); err != nil {
 		return err
 	}
@@ -164,8 +166,8 @@ func (l *Log) create() error {
 	return os.Rename(next, l.path)
 }
 
-// Create implements [storage.RecordStore]. ErrCorrupt when the key has, or may
-// have, a record that is damaged.
+// Create implements [storage.RecordStore]. It returns ErrCorrupt if the key has, or may have, a
+// damaged record.
 func (l *Log) Create(ctx context.Context, key string, body []byte) (storage.Version, error) {
 	return l.write(ctx, &op{name: "create", kind: opCreate, key: key, body: body})
 }
@@ -195,8 +197,8 @@ func (l *Log) write(ctx context.Context, o *op) (storage.Version, error) {
 	return o.version, nil
 }
 
-// Get implements [storage.RecordStore]. ErrCorrupt when the record is damaged
-// or may be hidden by damage.
+// Get implements [storage.RecordStore]. It returns ErrCorrupt if the record is damaged or may be
+// hidden by damage.
 func (l *Log) Get(ctx context.Context, key string) (storage.Record, error) {
 	if err := check(ctx, "get", key); err != nil {
 		return storage.Record{}, err
@@ -206,7 +208,7 @@ func (l *Log) Get(ctx context.Context, key string) (storage.Record, error) {
 		return storage.Record{}, disk.Error("get", key, storage.ErrUnavailable, err)
 	}
 	if st.seq > l.durable.Load() {
-		// The caller may rely on what it reads, so that must be durable first.
+		// The caller may rely on the record, so the record must be durable first.
 		if err := l.submit(ctx, &op{name: "get", kind: opBarrier, key: key, seq: st.seq}); err != nil {
 			return storage.Record{}, err
 		}
@@ -240,8 +242,7 @@ func (l *Log) lookup(key string) (state, []byte, error) {
 	return st, body, err
 }
 
-// List implements [storage.RecordStore]. ErrInvalid when limit is not
-// positive.
+// List implements [storage.RecordStore]. It returns ErrInvalid if limit is not positive.
 func (l *Log) List(ctx context.Context, prefix, startAfter string, limit int) ([]string, error) {
 	if err := l.prepareList(ctx, prefix, limit); err != nil {
 		return nil, err
@@ -286,9 +287,9 @@ func (l *Log) prepareList(ctx context.Context, prefix string, limit int) error {
 	return nil
 }
 
-// Close waits for writes and a compaction under way and frees the descriptors.
-// Writes that have not begun fail with ErrUnavailable. Close does not wait for a
-// goroutine that waits until another process unlocks the log.
+// Close waits for running writes and a running compaction, and closes the files. Writes that have
+// not begun fail with ErrUnavailable. Close does not wait for a goroutine that is blocked on
+// another process's lock.
 func (l *Log) Close() error {
 	if !l.queue.close() {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 )
 
-// view is one log file and what this process has read of it. The owner guards all fields but f,
-// info, header and users.
+// view is one log file and the state that this process has read from it. The owner guards all
+// fields but f, info, header and users.
 type view struct {
 	f      *os.File
 	info   os.FileInfo
@@ -23,11 +23,11 @@ type view struct {
 	visit func(key string, body []byte)
 	// end is the offset up to which the file was read.
 	end int64
-	// seq is the newest sequence up to end, and at least the header's base.
+	// seq is the newest sequence number up to end, and at least the header's base.
 	seq uint64
-	// durable is the newest sequence that the log itself says was synced.
+	// durable is the newest sequence number that the log itself records as synced.
 	durable uint64
-	// deleted is the sequence of the newest deletion.
+	// deleted is the sequence number of the newest deletion.
 	deleted uint64
 	// live is the length in bytes of all entries that are the newest of their key.
 	live   int64
@@ -40,22 +40,21 @@ type view struct {
 // entry may be among them are reported as damaged, so that an older entry is never returned
 // instead.
 type damage struct {
-	// hashes holds, by the hash of their key, the sequences of entries without
-	// a readable head.
+	// hashes maps key hashes to the sequence numbers of entries without a readable head.
 	hashes map[uint64]uint64
-	// gap: entries of unknown keys are missing. They may belong to any key whose newest known
-	// entry has at most the sequence gapSeq.
+	// gap means that entries of unknown keys are missing. They may belong to any key whose newest
+	// known entry has a sequence number of at most gapSeq.
 	gap    bool
 	gapSeq uint64
-	// tail: the log ends before entries that were acknowledged.
+	// tail means that acknowledged entries are missing from the end of the log.
 	tail bool
-	// inFile: this file is damaged. After a compaction the log only has the entries about earlier
-	// damage.
+	// inFile means that this file itself is damaged. A compacted log only has entries that describe
+	// earlier damage.
 	inFile bool
 }
 
-// mayHide reports whether an entry of key newer than seq may be damaged. seq is the sequence of
-// the newest readable entry, or 0.
+// mayHide reports whether an entry of key newer than seq may be damaged. seq is the sequence number
+// of the newest readable entry, or 0.
 func (d *damage) mayHide(key string, seq uint64) bool {
 	if d.gap && seq <= d.gapSeq {
 		return true
@@ -124,9 +123,9 @@ func (v *view) isCurrent(info os.FileInfo) bool {
 	return os.SameFile(v.info, info) && info.Size() <= v.end
 }
 
-// advance reads from end to size. noted is the sequence that was recorded as synced before size
-// was determined. It stops at an incomplete entry that was never acknowledged: a write in
-// progress, or one that was interrupted by a crash.
+// advance reads the log from end to size. noted is the sequence number that was recorded as synced
+// before size was determined. advance stops at an incomplete entry that was never acknowledged,
+// which is a write in progress or a write interrupted by a crash.
 func (v *view) advance(size int64, noted uint64) error {
 	v.durable = max(v.durable, noted)
 	s := &scanner{f: v.f, marks: v.header.marks, size: size}
@@ -150,7 +149,8 @@ func (v *view) advance(size int64, noted uint64) error {
 	return nil
 }
 
-// acknowledged reports whether e counts: it is valid, or it is damaged but was synced once.
+// acknowledged reports whether e is part of the log: either e is valid, or it was synced and
+// damaged later.
 func (v *view) acknowledged(s *scanner, e scanned) (bool, error) {
 	seq := e.seq
 	switch e.kind {
@@ -167,7 +167,7 @@ func (v *view) acknowledged(s *scanner, e scanned) (bool, error) {
 	return s.confirmed(e.off+e.size, seq)
 }
 
-// add updates the view with what was read at end.
+// add updates the view with the entry that was read at offset end.
 func (v *view) add(e scanned) {
 	switch e.kind {
 	case foundEntry:
@@ -207,14 +207,14 @@ func (v *view) apply(e scanned) {
 	}
 }
 
-// put makes s the newest entry of its key and returns the one before.
+// put makes s the newest entry of its key and returns the previous entry.
 func (v *view) put(s location) (old location, replaced bool) {
 	old, replaced = v.keys.set(s)
 	v.live += int64(s.size) - int64(old.size)
 	return old, replaced
 }
 
-// remove deletes a key; seq is the sequence of the entry that deletes it.
+// remove deletes a key; seq is the sequence number of the deleting entry.
 func (v *view) remove(key string, seq uint64) (old location, removed bool) {
 	old, removed = v.keys.remove(key)
 	v.live -= int64(old.size)
@@ -230,7 +230,7 @@ type state struct {
 	kind storage.Kind
 	// cause explains kind.
 	cause error
-	// seq is the sequence that must be durable before the state is returned.
+	// seq is the sequence number that must be durable before the state is returned.
 	seq uint64
 }
 

@@ -98,8 +98,8 @@ func (l *Log) prepare() error {
 	return l.view.f.Truncate(l.view.end)
 }
 
-// stat returns the info of the log. A missing log is ErrGone, because it does not mean that a
-// record does not exist.
+// stat returns the info of the log. A missing log is ErrGone, because it must not be mistaken for a
+// missing record.
 func (l *Log) stat() (os.FileInfo, error) {
 	info, err := os.Stat(l.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -126,8 +126,8 @@ func (l *Log) refresh() error {
 	return l.catchUp(durable)
 }
 
-// catchUp reads what is new: the end of the view's file, or another file that has replaced it.
-// noted is the sequence that was recorded as synced before the call. mu is held.
+// catchUp reads new entries, from the end of the view's file or from a file that has replaced it.
+// noted is the sequence number that was recorded as synced before the call. mu is held.
 func (l *Log) catchUp(noted uint64) error {
 	info, err := l.stat()
 	if err != nil {
@@ -145,10 +145,11 @@ func (l *Log) catchUp(noted uint64) error {
 	return nil
 }
 
-// reload reads the log from its beginning. The process that renamed the file may
-// have died before it synced the folder, so that is done first. mu is held.
+// reload reads the log from its beginning. It syncs the folder first, because the process that
+// renamed the file may have died before doing so. mu is held.
 func (l *Log) reload() error {
-	// The note comes first: a later one may be about a file that has replaced the opened one.
+	// Read the note first, because a later note may describe a file that has replaced the opened
+	// file.
 	noted, _ := l.notes.read()
 	v, err := openView(l.path)
 	if err != nil {
@@ -206,7 +207,7 @@ type undo struct {
 	key      string
 	old      location
 	replaced bool
-	// seq is the sequence of the entry, end where it ends in the buffer.
+	// seq is the sequence number of the entry, and end is the offset of its end in the buffer.
 	seq uint64
 	end int
 }
@@ -306,7 +307,7 @@ func (a *appender) write(sys systemCalls) {
 	}
 	v.deleted = max(a.deleted, min(v.deleted, v.seq))
 	v.end += int64(written)
-	// If this fails, the next writer cuts it off.
+	// If this fails, the next writer truncates the incomplete entry.
 	_ = v.f.Truncate(v.end)
 }
 
@@ -322,9 +323,8 @@ func (a *appender) revert(u undo) {
 	}
 }
 
-// makeDurable syncs the log if an outcome of the batch depends on an entry that may not be
-// durable: one that was written, or one that was read. One sync covers all entries, also those of
-// other processes.
+// makeDurable syncs the log if an outcome of the batch depends on an entry that was written or read
+// and may not be durable. One sync covers all entries, including those of other processes.
 func (l *Log) makeDurable(batch []*op) {
 	var need uint64
 	for _, o := range batch {
@@ -352,8 +352,9 @@ func (l *Log) makeDurable(batch []*op) {
 	}
 }
 
-// sync makes everything up to the sequence upto durable. After a failure this file is never synced
-// again: the system may have dropped what it could not write and report success next time.
+// sync makes everything up to the sequence number upto durable. After a failure this file is never
+// synced again, because the system may have dropped the unwritten data and report success next
+// time.
 func (l *Log) sync(v *view, upto uint64) error {
 	err := l.sys.sync(v.f)
 	durable, failedGeneration := l.notes.read()
@@ -365,7 +366,7 @@ func (l *Log) sync(v *view, upto uint64) error {
 		return err
 	}
 	l.markDurable(upto)
-	// Without the note other processes sync once more, no harm is done.
+	// A missing note is harmless: other processes just sync once more.
 	_ = l.notes.setDurable(upto, durable)
 	return nil
 }

@@ -14,21 +14,21 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Account has the settings in which one end of a transfer differs from a store.
+// Account holds the settings of one end of a transfer that override the settings of a store.
 type Account struct {
 	remote.S3
-	// Find returns the account's own credentials. If Find is nil, those of the profile or of the store
-	// are used.
+	// Find returns the account's own credentials. If Find is nil, the credentials of the profile or
+	// of the store are used.
 	Find aws.Finder
-	// Authorities are PEM certificates that are trusted besides those of the store.
+	// Authorities holds CA certificates in PEM form that are trusted in addition to the store's.
 	Authorities string
 	// Dial, when not nil, makes the connections to the account's own endpoint.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// As returns a new store with the settings of an account, and with those of s where the account has
-// none. A store that is unusable because of its settings can still be the base of an account with its
-// own endpoint and credentials.
+// As returns a new store with the settings of an account; unset settings come from s. A store that
+// is unusable because of its settings can still be the base for an account with its own endpoint
+// and credentials.
 func (s *Objects) As(a Account) (*Objects, error) {
 	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
 	if cfg.unusable != nil && (a.Endpoint == "" || !ownIdentity) {
@@ -97,7 +97,8 @@ func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string)
 	}
 }
 
-// withAuthorities returns a pool with more certificates. A nil pool is that of the system.
+// withAuthorities returns a pool with additional certificates. A nil pool stands for the system
+// pool.
 func withAuthorities(pool *x509.CertPool, pem string) *x509.CertPool {
 	if pool != nil {
 		pool = pool.Clone()

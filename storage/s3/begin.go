@@ -16,8 +16,8 @@ import (
 	"godwit/storage/s3/answers"
 )
 
-// noChecksumPrefix begins an Upload.ID of an upload without a checksum algorithm: its parts must
-// have no checksums either.
+// noChecksumPrefix is the prefix of the Upload.ID of an upload without a checksum algorithm. The
+// parts of such an upload must have no checksums either.
 const noChecksumPrefix = "plain:"
 
 // Slack when a server's times are compared with ours. S3 dates have whole
@@ -37,8 +37,7 @@ func uploadID(up storage.Upload) (id string, checked bool) {
 	return id, !plain
 }
 
-// Begin implements [storage.ObjectStore]. ErrNotFound when there is no such
-// bucket.
+// Begin implements [storage.ObjectStore]. It returns ErrNotFound if the bucket does not exist.
 func (s *Objects) Begin(ctx context.Context, name string, opts storage.BeginOptions) (storage.Upload, error) {
 	const op = "begin"
 	bucket, key, err := s.split(op, name)
@@ -76,9 +75,9 @@ func (s *Objects) Begin(ctx context.Context, name string, opts storage.BeginOpti
 	return storage.Upload{Name: name, ID: id}, nil
 }
 
-// checkConditions finds out, before anything is sent, whether the server refuses the condition
-// under which the object will be published: it tries to complete an upload that does not exist. A
-// server that ignores the condition passes, see checkAbsent.
+// checkConditions checks, before any content is sent, whether the server refuses the condition
+// under which the object will be published. To do so it tries to complete an upload that does not
+// exist. A server that ignores the condition passes; see checkAbsent.
 func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string) error {
 	if s.conditional.Load() {
 		return nil
@@ -101,7 +100,7 @@ func (s *Objects) checkConditions(ctx context.Context, name, bucket, key string)
 	return nil
 }
 
-// withConditionHint adds to an error what to do if a server has no conditional writes.
+// withConditionHint adds advice to the error of a server that has no conditional writes.
 func withConditionHint(err error) error {
 	var e *storage.Error
 	if errors.As(err, &e) && e.Kind == storage.ErrUnsupported {
@@ -121,14 +120,14 @@ func withHeaderHint(err error, header http.Header) error {
 	return err
 }
 
-// refusesChecksum reports whether a server may not support the checksum headers. That is so if the
-// same request without them succeeds.
+// refusesChecksum reports whether an error may mean that the server does not support the checksum
+// headers. The suspicion is confirmed if the same request succeeds without them.
 func refusesChecksum(err error) bool {
 	return errors.Is(err, storage.ErrInvalid) || errors.Is(err, storage.ErrUnsupported)
 }
 
-// initiate creates one multipart upload. It is not repeated: after a lost response that would
-// leave an unknown upload behind.
+// initiate creates one multipart upload. It does not retry, because a retry after a lost response
+// would leave an unknown upload behind.
 func (s *Objects) initiate(ctx context.Context, name, bucket, key string, opts storage.BeginOptions, checked bool) (string, error) {
 	const op = "begin"
 	put := putOptions(opts.Token, opts.ContentType)
@@ -162,8 +161,8 @@ func putOptions(token, contentType string) minio.PutObjectOptions {
 	return opts
 }
 
-// isContentType reports whether s can be sent as a header. Other content types are ignored: they
-// come from remote servers.
+// isContentType reports whether s can be sent as a header. Other values are ignored, because
+// content types come from remote servers.
 func isContentType(s string) bool {
 	return s != "" && len(s) <= 256 && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
 }
@@ -227,7 +226,7 @@ func (s *Objects) recentUploads(ctx context.Context, name, bucket, key string, s
 	return ids, nil
 }
 
-// serverTime is the time since on the server's clock, less some slack.
+// serverTime converts since to the server's clock, minus some slack.
 func serverTime(since time.Time, t *exchange) time.Time {
 	if skew, known := t.clockSkew(); known {
 		return since.Add(skew - dateSlack)

@@ -23,10 +23,9 @@ const (
 
 // Complete implements [storage.ObjectStore].
 //
-// An answer other than success is not believed before the object has been
-// looked at: a lost reply, a proxy's repetition or another owner's earlier
-// Complete all look like failures (NoSuchUpload, 412, 5xx) while the object is
-// there and ours.
+// An error response is trusted only after the object has been checked. A lost response, a retry by
+// a proxy and an earlier Complete by another owner all look like failures (NoSuchUpload, 412, 5xx),
+// although the object exists and is ours.
 func (s *Objects) Complete(ctx context.Context, up storage.Upload, parts []storage.Part, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
 	const op = "complete"
 	bucket, key, err := s.split(op, up.Name)
@@ -72,9 +71,9 @@ func (s *Objects) Complete(ctx context.Context, up storage.Upload, parts []stora
 	return info, nil
 }
 
-// checkAbsent fails with ErrExists if an object is in the way of one that must not replace it. It is
-// called just before publishing, because some servers accept If-None-Match and ignore it. Without
-// the permission to read the object only the server's condition protects it.
+// checkAbsent fails with ErrExists if an object exists and must not be replaced. It is called just
+// before publishing, because some servers accept If-None-Match and ignore it. Without the
+// permission to read the object, only the server's condition protects the object.
 func (s *Objects) checkAbsent(ctx context.Context, op, name string, opts storage.CompleteOptions) error {
 	if opts.Replace || opts.TrustServer {
 		return nil
@@ -89,9 +88,9 @@ func (s *Objects) checkAbsent(ctx context.Context, op, name string, opts storage
 	return err
 }
 
-// checkParts compares the parts with what shall be published: numbers rise,
-// offsets follow each other, sizes and checksums add up. ErrCorrupt when not;
-// ErrInvalid for a part that S3 would refuse only after all were uploaded.
+// checkParts checks that the parts form the object to be published: numbers increase, offsets are
+// contiguous, and sizes and checksums add up. It returns ErrCorrupt if they do not, and ErrInvalid
+// for a part that S3 would refuse only after all parts were uploaded.
 func checkParts(name string, parts []storage.Part, opts storage.CompleteOptions) error {
 	const op = "complete"
 	wrong := func(format string, args ...any) error {
@@ -147,8 +146,8 @@ func (s *Objects) assemble(ctx context.Context, up storage.Upload, bucket, key s
 	return nil
 }
 
-// describesObject reports whether a response describes an object. minio-go treats it as an error
-// if it does not name the bucket.
+// describesObject reports whether a response describes an object. minio-go treats such a response
+// as an error if the bucket name is missing.
 func describesObject(answer []byte) bool {
 	var object struct {
 		XMLName xml.Name
@@ -179,14 +178,14 @@ func (s *Objects) confirm(ctx context.Context, name string, opts storage.Complet
 // completeOutcome derives the outcome of a Complete from its error and from the object that exists
 // afterwards. The empty kind is success.
 //
-// If the object's token can be read, it alone decides: our token means success whatever the
-// response was, and another one means failure even after a successful response, because a server
-// may return any object of that name for an upload that is gone (versitygw does).
+// If the object's token can be read, it alone decides. Our token means success whatever the
+// response was. A different token means failure even after a successful response, because for an
+// upload that is gone a server may return any object of that name (versitygw does).
 func completeOutcome(opts storage.CompleteOptions, err error, info storage.ObjectInfo, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {
 	case errors.Is(statErr, storage.ErrNotPermitted):
-		// Without the permission to read the object, only the response counts.
+		// Without the permission to read the object, the response alone decides.
 		return storage.KindOf(err), err
 	case statErr == nil && info.Token == opts.Token:
 		if info.Size != opts.Size || (info.HasCRC64 && !opts.NoCRC64 && info.CRC64 != opts.CRC64) {

@@ -23,31 +23,31 @@ const (
 	DefaultRegion   = "us-east-1"
 )
 
-// Config says where a store is and how to reach it.
+// Config specifies where a store is and how to reach it.
 type Config struct {
 	// Endpoint is "http://host:port" or "https://host", perhaps with a path; empty
 	// means [DefaultEndpoint].
 	Endpoint string
-	// Region is signed into requests until the server names another one for a
-	// bucket; empty means [DefaultRegion].
+	// Region is used to sign requests until the server names a different region for a bucket. Empty
+	// means [DefaultRegion].
 	Region string
-	// Addressing says where requests name the bucket.
+	// Addressing selects how requests name the bucket.
 	Addressing Addressing
-	// Bucket and Prefix say where records lie; [OpenObjects] ignores them, as
-	// an object's name holds its bucket. Prefix has no slash at its ends.
+	// Bucket and Prefix specify where records are stored. [OpenObjects] ignores them, because an
+	// object's name includes its bucket. Prefix has no leading or trailing slash.
 	Bucket, Prefix string
-	// Keys are fixed credentials. When zero they come from where the AWS command line
-	// has them.
+	// Keys are fixed credentials. If Keys is zero, credentials are looked up as in the AWS command
+	// line.
 	Keys Keys
-	// AwaitRenewal makes expired credentials ErrUnavailable instead of ErrDenied. It is for those of
-	// the state store, which must be renewed before a node can do anything at all.
+	// AwaitRenewal reports expired credentials as ErrUnavailable instead of ErrDenied. It is for
+	// the credentials of the state store, which must be renewed before a node can do anything.
 	AwaitRenewal bool
 	// RootCAs replace the system's roots for https endpoints when not nil.
 	RootCAs *x509.CertPool
 	// Pool gives memory for parts; required by [OpenObjects].
 	Pool *storage.BufferPool
-	// Reserved, when not nil, reports whether "bucket/key" belongs to the state store. Such objects
-	// are refused with ErrDenied, whichever version has recorded the transfer.
+	// Reserved, if not nil, reports whether "bucket/key" belongs to the state store. Such objects
+	// are refused with ErrDenied, regardless of which version of godwit recorded the transfer.
 	Reserved func(name string) bool
 	// WrapTransport, when not nil, wraps the HTTP transport, for tests and metrics.
 	WrapTransport func(http.RoundTripper) http.RoundTripper
@@ -65,8 +65,8 @@ type Config struct {
 // Addressing is a way to name the bucket in a request.
 type Addressing string
 
-// The ways: in the path, in the name of the host, or as the endpoint is known to
-// want it.
+// The addressing styles: the bucket is in the path, in the host name, or wherever the endpoint is
+// known to expect it.
 const (
 	AddressAuto    Addressing = ""
 	AddressPath    Addressing = "path"
@@ -101,7 +101,8 @@ func (c Config) WithEnvironment() (Config, error) {
 	return c.WithSettings(settings, aws.Find)
 }
 
-// WithSettings fills in missing settings from those of a process, whose credentials find returns.
+// WithSettings fills in missing settings from the AWS settings of a process. find returns the
+// credentials of that process.
 func (c Config) WithSettings(settings aws.Settings, find aws.Finder) (Config, error) {
 	c.Endpoint = cmp.Or(c.Endpoint, settings.Endpoint)
 	c.Region = cmp.Or(c.Region, settings.Region)

@@ -74,8 +74,8 @@ func (s *Objects) copyObject(ctx context.Context, from storage.CopySource, name 
 	return nil
 }
 
-// CopyPart stores the range of a part of an object as that part of an upload, and returns its ETag.
-// The upload must have been begun with NoCRC64.
+// CopyPart copies the range that part describes from an object into an upload, and returns the
+// part's ETag. The upload must have been begun with NoCRC64.
 func (s *Objects) CopyPart(ctx context.Context, from storage.CopySource, up storage.Upload, part storage.Part) (etag string, err error) {
 	const op = "copy part"
 	fromBucket, fromKey, err := s.split(op, from.Name)

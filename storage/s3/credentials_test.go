@@ -16,17 +16,18 @@ import (
 	"godwit/storage/s3"
 )
 
-// cloud plays STS, SSO, the container's endpoint and the metadata service, and S3 in place of the
-// network.
+// cloud fakes STS, SSO, the container credentials endpoint, the metadata service, and S3, without
+// using the network.
 type cloud struct {
 	url string
-	// status is that of a service's responses, by the service's name; 200 by default.
+	// status maps a service's name to the status of its responses. The default is 200.
 	status map[string]int
 	// lifetime is that of the credentials that the services hand out.
 	lifetime time.Duration
 
 	mu sync.Mutex // guards the fields below
-	// calls names the services that were called, signers the keys of the requests to S3.
+	// calls lists the services that were called, and signers lists the keys that signed the
+	// requests to S3.
 	calls, signers []string
 }
 
@@ -71,7 +72,8 @@ func (c *cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, body)
 }
 
-// RoundTrip answers for a bucket in another region, so that every request is signed a second time.
+// RoundTrip responds as a bucket in a different region, so that every request is signed a second
+// time.
 func (c *cloud) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp := &http.Response{StatusCode: http.StatusNotFound, Header: http.Header{}, Body: http.NoBody, Request: r}
 	if !strings.Contains(r.URL.Host, "eu-west-1") {
@@ -175,7 +177,8 @@ func TestSourcesOfCredentials(t *testing.T) {
 	}
 }
 
-// The machine has a role in all these cases, and it must not be used in place of what has failed.
+// The machine has a role in all these cases, but the role must not be used in place of the failed
+// source.
 func TestFailedSourceOfCredentialsIsAnError(t *testing.T) {
 	for name, tc := range map[string]struct {
 		profile string

@@ -1,17 +1,15 @@
 // Package s3 keeps records and objects in an S3-compatible store.
 //
-// [Records] is the compare-and-swap store: single PUT requests with
-// If-None-Match or If-Match, never repeated by the client library, because a
-// repeated conditional write meets its own first attempt and reports a loss
-// that was a win. [Objects] sends small objects with one request, and builds big
-// ones by multipart upload; there a repeated part is harmless, so parts and reads
-// are retried here, each attempt from the buffer and never from the source.
+// [Records] is the compare-and-swap store. It sends single PUT requests with If-None-Match or
+// If-Match. The client library never retries them, because a retried conditional write conflicts
+// with its own first attempt and reports a success as a failure. [Objects] sends small objects in
+// one request, and builds large ones by multipart upload. A repeated part is harmless, so this
+// package retries parts and reads; each attempt reads from the buffer, never from the source.
 //
-// Every failure becomes a [storage.Error] by one pure function ([answers.Classify])
-// that looks at the status, the S3 code and whether the request had left this
-// process. Server messages are not repeated in errors: some servers echo
-// request content in them.
+// One pure function, [answers.Classify], turns every failure into a [storage.Error], based on the
+// status, the S3 code and whether the request was sent. Errors omit server messages, because some
+// servers echo request content in them.
 //
-// Endpoints, regions and credentials that the user has set up for AWS are found by package aws.
-// Only packages of this folder import minio-go.
+// Package aws finds the endpoints, regions and credentials that the user has set up for AWS. Only
+// packages in this folder import minio-go.
 package s3

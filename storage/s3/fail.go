@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// fail turns what minio-go returned into a storage error. It must see err as
-// it was returned: minio.ToErrorResponse does not look through wrapping.
+// fail converts an error from minio-go into a storage error. err must not be wrapped, because
+// minio.ToErrorResponse does not unwrap errors.
 func (t *exchange) fail(op, name string, n answers.RequestKind, err error) error {
 	resp := minio.ToErrorResponse(err)
 	r := answers.Reply{Status: resp.StatusCode, Code: resp.Code, Sent: t.wasSent()}

@@ -69,8 +69,9 @@ func (s *Objects) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, e
 	for empty := 0; empty < maxEmptyPages; empty++ {
 		var body string
 		err := s.retryRead(ctx, op, name, func(ctx context.Context, t *exchange) (err error) {
-			// The listings of minio-go take any XML or HTML for an empty bucket, and follow a token
-			// that repeats for ever. This is its only GET on a bucket that returns the body as it is.
+			// The listing functions of minio-go treat any XML or HTML as an empty bucket, and
+			// follow a repeating token forever. The call below is minio-go's only GET on a bucket
+			// that returns the raw body.
 			t.query = strings.ReplaceAll(query.Encode(), "+", "%20")
 			body, err = s.core.GetBucketPolicy(ctx, q.Bucket)
 			return err
@@ -118,7 +119,7 @@ type keyPage struct {
 	token, marker string
 }
 
-// advance changes a query to that of the next page. A server without tokens knows only the first
+// advance updates a query to request the next page. A server without tokens supports only the first
 // version of ListObjects.
 func (p keyPage) advance(query url.Values, last string) {
 	query.Del("start-after")
@@ -174,7 +175,7 @@ func parseKeyPage(body, prefix string) (keyPage, error) {
 		if object.Size != nil {
 			key.Size = max(*object.Size, -1)
 		}
-		// Merging, unlike sorting, leaves visible whether the server sorts.
+		// Merging, unlike sorting, preserves the evidence of whether the server sorts.
 		for len(prefixes) > 0 && prefixes[0].Name < key.Name {
 			page.keys, prefixes = append(page.keys, prefixes[0]), prefixes[1:]
 		}

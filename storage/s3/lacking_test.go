@@ -10,8 +10,8 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// backblazeFaults answers as Backblaze B2 is documented: no conditional writes, and no checksums
-// but MD5.
+// backblazeFaults responds as Backblaze B2 is documented to: no conditional writes, and no
+// checksums but MD5.
 func backblazeFaults(c s3test.Call) s3test.Fault {
 	if c.Header.Get("If-None-Match") != "" {
 		return s3test.Fault{Status: http.StatusNotImplemented, Code: "NotImplemented"}

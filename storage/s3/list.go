@@ -12,14 +12,13 @@ import (
 	"godwit/storage"
 )
 
-// ListParts implements [storage.ObjectStore]. A part whose checksum the server
-// does not know has CRC64 0 although it is not empty: only a caller who
-// recorded its checksum under the same ETag may count on it.
+// ListParts implements [storage.ObjectStore]. If the server does not know a part's checksum, CRC64
+// is 0 even for a nonempty part. Only a caller that has recorded the checksum under the same ETag
+// may rely on such a part.
 //
-// S3 does not know offsets. They follow from the sizes up to the first missing
-// number; beyond it they are those of a plan of equal parts, and a caller with
-// another plan must compare them with it. Parts that cannot lie in any such
-// plan are left out.
+// S3 does not store offsets. Up to the first missing part number they are derived from the sizes.
+// Beyond that they assume parts of equal size, and a caller with a different plan must compare them
+// with its plan. Parts that fit no plan of equal parts are omitted.
 func (s *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.Part, error) {
 	const op = "list parts"
 	bucket, key, err := s.split(op, up.Name)
@@ -67,8 +66,8 @@ func convertParts(page []minio.ObjectPart) []storage.Part {
 	return parts
 }
 
-// assignOffsets sorts the parts and sets their offsets. Equal is the size of all parts but the
-// last, unequal if they differ, and 0 if that is unknown.
+// assignOffsets sorts the parts and sets their offsets. The argument equal is the common size of
+// all parts but the last, the constant unequal if their sizes differ, or 0 if unknown.
 func assignOffsets(parts []storage.Part, equal int64) []storage.Part {
 	slices.SortFunc(parts, func(a, b storage.Part) int { return a.Number - b.Number })
 	if equal == 0 {
@@ -120,8 +119,8 @@ type layouts struct {
 	size map[string]int64
 }
 
-// add records where a part lies. The first part alone is ignored: it may be the only one, and
-// shorter than announced.
+// add records the position of a part. The first part alone is ignored, because it may be the only
+// part, and shorter than announced.
 func (l *layouts) add(id string, number int, offset, size int64) {
 	if number == 1 {
 		return

@@ -10,10 +10,10 @@ import (
 	"godwit/storage"
 )
 
-// MaxKey is the longest object key in bytes that S3 takes.
+// MaxKey is the maximum length in bytes of an S3 object key.
 const MaxKey = 1024
 
-// maxPrefix leaves a record key its 900 bytes below [MaxKey].
+// maxPrefix limits a prefix so that a record key of 900 bytes still fits within [MaxKey].
 const maxPrefix = 120
 
 // ValidateBucket checks a bucket name by the rules for general purpose buckets
@@ -44,9 +44,9 @@ func ValidateBucket(bucket string) error {
 	return nil
 }
 
-// ValidateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without
-// control characters. Everything else is literal: "/x", "a//b" and "../x" are
-// keys like any other, and it is up to the server whether it takes them.
+// ValidateKey checks an object key: 1 to [MaxKey] bytes of UTF-8 without control characters.
+// Everything else is literal: "/x", "a//b" and "../x" are ordinary keys, which the server may or
+// may not accept.
 func ValidateKey(key string) error {
 	switch {
 	case strings.TrimSpace(key) == "":
@@ -73,8 +73,8 @@ func SplitName(name string) (bucket, key string, err error) {
 	return bucket, key, ValidateKey(key)
 }
 
-// validatePrefix checks the folder that holds a store's records. It obeys the
-// rules of record keys, short enough to leave them 900 bytes.
+// validatePrefix checks the folder that holds a store's records. The folder must follow the rules
+// for record keys, and be short enough to leave 900 bytes for the key.
 func validatePrefix(prefix string) error {
 	if prefix == "" {
 		return nil

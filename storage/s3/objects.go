@@ -25,7 +25,7 @@ const (
 	maxParts = 10000
 )
 
-// checkpoint is how often progress is worth a request that costs money.
+// checkpoint is the interval between progress records, each of which is a request that costs money.
 const checkpoint = 10 * time.Second
 
 // objectTimeout bounds one request about an object that moves no bytes.
@@ -47,14 +47,14 @@ type Objects struct {
 	conditional atomic.Bool
 	// layouts helps ListParts to place parts.
 	layouts layouts
-	// sites are the stores at other servers, by their names.
+	// sites holds the stores for other servers, keyed by site name.
 	sites sync.Map
 }
 
 var _ storage.Sited = (*Objects)(nil)
 
-// OpenObjects returns the object store that cfg describes. It does not talk
-// to the server; ErrInvalid when cfg cannot be right.
+// OpenObjects returns the object store that cfg describes. It sends no request, and returns
+// ErrInvalid if cfg is invalid.
 func OpenObjects(cfg Config) (*Objects, error) {
 	if cfg.Pool == nil {
 		return nil, invalid("open", "s3 objects", "has no memory for parts")
@@ -70,8 +70,8 @@ func OpenObjects(cfg Config) (*Objects, error) {
 // Limits implements [storage.ObjectStore].
 func (s *Objects) Limits() storage.Limits {
 	return storage.Limits{
-		// An interruption costs each connection its part. Larger ones are not faster:
-		// as many bytes are on their way together.
+		// An interruption loses the current part of each connection. Larger parts are not faster,
+		// because the total number of bytes in flight is the same.
 		MinPart: minPart, MaxPart: maxPart, Preferred: minPart, MaxParts: maxParts,
 		MaxPut: minPart, Buffered: true, Fenced: true, Checkpoint: checkpoint,
 	}
@@ -136,8 +136,8 @@ func (s *Objects) ReadBack(_ context.Context, up storage.Upload, _ int64) (io.Re
 	return nil, &storage.Error{Op: "read back", Name: up.Name, Kind: storage.ErrUnsupported}
 }
 
-// ClockSkew returns the server's clock minus this machine's, asked through the
-// bucket of name.
+// ClockSkew returns the server's clock minus this machine's, measured with a request for the
+// bucket.
 func (s *Objects) ClockSkew(ctx context.Context, bucket string) (time.Duration, error) {
 	return clockSkew(ctx, s.core, bucket)
 }

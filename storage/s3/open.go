@@ -21,8 +21,8 @@ const readStall = time.Minute
 
 var errStalled = errors.New("no bytes for a minute")
 
-// Open implements [storage.ObjectStore]. ErrInvalid when offset is negative or
-// after the end.
+// Open implements [storage.ObjectStore]. It returns ErrInvalid if offset is negative or beyond the
+// end.
 func (s *Objects) Open(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
 	return s.OpenRange(ctx, name, offset, storage.UnknownSize)
 }
@@ -52,8 +52,8 @@ func (s *Objects) OpenRange(ctx context.Context, name string, offset, length int
 	return body, info, err
 }
 
-// openEnd handles an offset that the server reports as out of range: here the end of the object is
-// a valid offset.
+// openEnd handles an offset that the server reports as out of range. Unlike S3, Open accepts the
+// end of the object as an offset.
 func (s *Objects) openEnd(ctx context.Context, name string, offset int64) (io.ReadCloser, storage.ObjectInfo, error) {
 	info, err := s.Stat(ctx, name)
 	switch {
@@ -96,8 +96,8 @@ func (s *Objects) get(ctx context.Context, name, bucket, key string, offset, len
 	return stream, info, nil
 }
 
-// position prepares the body of a response to be read from offset on, and returns the size of the
-// object. If the server has ignored the range, the body continues to the end of the object.
+// position advances the body of a response to offset, and returns the size of the object. If the
+// server has ignored the range, the body continues to the end of the object.
 func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange string, offset, length int64) (size int64, err error) {
 	unusable := func(err error) error {
 		return &storage.Error{Op: "open", Name: body.name, Kind: storage.ErrUnavailable, Err: err}
@@ -132,8 +132,8 @@ func (s *Objects) position(body *stream, info storage.ObjectInfo, contentRange s
 	return size, err
 }
 
-// rangeTotal reads the object's size from a Content-Range (RFC 9110, section
-// 14.4) that must begin at offset; an answer to something else is refused.
+// rangeTotal returns the object's size from a Content-Range (RFC 9110, section 14.4). A range that
+// does not begin at offset is an error.
 func rangeTotal(header string, offset int64) (int64, error) {
 	from, rest, ok := strings.Cut(strings.TrimPrefix(header, "bytes "), "-")
 	_, total, ok2 := strings.Cut(rest, "/")
@@ -144,7 +144,7 @@ func rangeTotal(header string, offset int64) (int64, error) {
 	return size, nil
 }
 
-// stream is an object's body that fails if it stalls or has another length than the object.
+// stream is an object's body. It fails if it stalls or if its length differs from the object's.
 type stream struct {
 	body       io.ReadCloser
 	ctx        context.Context

@@ -60,7 +60,7 @@ type partWriter struct {
 	buf []byte
 	n   int
 	crc hash.Hash64
-	// closed is set by Commit and Discard, stored by Commit.
+	// closed is set by Commit and Discard. stored is set by Commit.
 	closed bool
 	stored storage.Part
 }
@@ -101,9 +101,8 @@ func (w *partWriter) Len() int64 { return int64(w.n) }
 // Bytes implements [storage.PartWriter].
 func (w *partWriter) Bytes() []byte { return w.buf[:w.n] }
 
-// Commit implements [storage.PartWriter]. It repeats the upload from the
-// buffer. After an error the part is still there: Commit may be called again,
-// or Discard.
+// Commit implements [storage.PartWriter]. It retries the upload from the buffer. After an error the
+// writer still holds the part, and the caller may call Commit again, or Discard.
 func (w *partWriter) Commit(ctx context.Context) (storage.Part, error) {
 	const op = "put part"
 	switch {
@@ -147,7 +146,7 @@ func (s *Objects) putPart(ctx context.Context, up storage.Upload, number int, bo
 	if checked {
 		opts.CustomHeader = crcHeader(crc)
 	} else {
-		// A bucket with Object Lock takes nothing without a checksum.
+		// A bucket with Object Lock accepts no content without a checksum.
 		sum := md5.Sum(body)
 		opts.Md5Base64 = base64.StdEncoding.EncodeToString(sum[:])
 	}

@@ -35,9 +35,9 @@ func (s *Objects) Clock(ctx context.Context, place string) (time.Time, error) {
 	return time.Now().Add(skew), err
 }
 
-// ListPending implements [storage.PendingLister]. An upload counts as changed when
-// it was begun; LastModified knows of its parts. Some servers (minio) list the uploads
-// of whole keys only, so that nothing is found below a shorter place.
+// ListPending implements [storage.PendingLister]. The Changed time of an upload is the time when it
+// began; LastModified also considers its parts. Some servers (minio) list uploads only for a whole
+// key, and return nothing for a shorter prefix.
 func (s *Objects) ListPending(ctx context.Context, place string, visit func(storage.Pending) error) error {
 	const op = "list uploads"
 	bucket, prefix, err := splitPlace(op, place)
@@ -70,8 +70,8 @@ func (s *Objects) ListPending(ctx context.Context, place string, visit func(stor
 	}
 }
 
-// LastModified implements [storage.PendingLister]: when the newest of its parts was
-// stored, the zero time for an upload without parts.
+// LastModified implements [storage.PendingLister]. It returns when the newest part was stored, or
+// the zero time for an upload without parts.
 func (s *Objects) LastModified(ctx context.Context, up storage.Upload) (time.Time, error) {
 	const op = "look at upload"
 	bucket, key, err := s.split(op, up.Name)

@@ -14,7 +14,8 @@ import (
 	"godwit/storage/s3/answers"
 )
 
-// Put implements [storage.ObjectStore]: one request takes the place of the four of an upload.
+// Put implements [storage.ObjectStore]. It needs one request instead of the four of a multipart
+// upload.
 func (s *Objects) Put(ctx context.Context, name string, content []byte, opts storage.CompleteOptions) (storage.ObjectInfo, error) {
 	const op = "put"
 	bucket, key, err := s.split(op, name)
@@ -71,7 +72,8 @@ func (s *Objects) putObject(ctx context.Context, bucket, key string, content []b
 }
 
 // sendObject sends an object once. After it has returned, the transport no longer reads content.
-// With Content-MD5 a bucket with Object Lock takes it, too, if it does not know the other checksum.
+// Content-MD5 lets a bucket with Object Lock accept the object even if the server does not support
+// the other checksum.
 func (s *Objects) sendObject(ctx context.Context, bucket, key string, content []byte, opts storage.CompleteOptions, checked bool) (etag string, err error) {
 	name := bucket + "/" + key
 	put := putOptions(opts.Token, opts.ContentType)

@@ -24,7 +24,7 @@ const (
 	writeTimeout = 8 * time.Second
 )
 
-// maxPage is the most keys or parts that S3 lists in one answer.
+// maxPage is the maximum number of keys or parts that S3 lists in one response.
 const maxPage = 1000
 
 // Records is a [storage.RecordStore] in one bucket. It does not retry.
@@ -39,8 +39,8 @@ var (
 	_ storage.ClockSkewer = (*Records)(nil)
 )
 
-// OpenRecords returns the record store that cfg describes. It does not talk to
-// the server; ErrInvalid when cfg cannot be right.
+// OpenRecords returns the record store that cfg describes. It sends no request, and returns
+// ErrInvalid if cfg is invalid.
 func OpenRecords(cfg Config) (*Records, error) {
 	cfg = cfg.withDefaults()
 	if err := ValidateBucket(cfg.Bucket); err != nil {
@@ -96,14 +96,14 @@ func (s *Records) put(ctx context.Context, op, key string, body []byte, n answer
 	case err != nil:
 		return "", s.fail(t, op, key, n, err)
 	case !isVersion(storage.Version(info.ETag)):
-		// Written, yet without a version that the next write could name.
+		// The record was written, but there is no version for the next write to name.
 		return "", &storage.Error{Op: op, Name: key, Kind: storage.ErrUnknown}
 	}
 	return storage.Version(info.ETag), nil
 }
 
-// Get implements [storage.RecordStore]. ErrCorrupt when the body is longer
-// than any record may be.
+// Get implements [storage.RecordStore]. It returns ErrCorrupt if the body exceeds the maximum
+// record size.
 func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 	const op = "get"
 	if !storage.ValidKey(key) {
@@ -159,15 +159,15 @@ func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, l
 		}
 	}
 	if err := ctx.Err(); err != nil && len(keys) < limit {
-		// The iterator ends quietly when the context does; a short list would
-		// be taken for the end.
+		// The iterator ends silently when the context does, and a short list would be mistaken for
+		// the end.
 		return nil, &storage.Error{Op: op, Name: prefix, Kind: storage.ErrUnavailable, Err: err}
 	}
 	return keys, nil
 }
 
-// Delete implements [storage.RecordStore]. The condition goes out as If-Match,
-// which minio-go has no option for and some servers ignore (minio does).
+// Delete implements [storage.RecordStore]. The condition is sent as If-Match, for which minio-go
+// has no option, and which some servers, such as minio, ignore.
 func (s *Records) Delete(ctx context.Context, key string, old storage.Version) error {
 	const op = "delete"
 	if !storage.ValidKey(key) || !isVersion(old) {
@@ -190,7 +190,7 @@ func (s *Records) ClockSkew(ctx context.Context) (time.Duration, error) {
 	return clockSkew(ctx, s.core, s.bucket)
 }
 
-// fail converts errors that have another meaning for records than for objects.
+// fail converts errors that have a different meaning for records than for objects.
 func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err error) error {
 	out := t.fail(op, key, n, err)
 	var e *storage.Error
@@ -202,7 +202,7 @@ func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err e
 		// Without its bucket it is unknown whether a record exists.
 		e.Kind = storage.ErrUnavailable
 	case "ExistingObjectIsDirectory":
-		// No record key is a folder: versitygw says so when a create meets a
+		// A record key is never a folder. versitygw returns this code when a create races with a
 		// delete of the same key.
 		e.Kind = storage.ErrConflict
 	}

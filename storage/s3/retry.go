@@ -41,7 +41,7 @@ func repeatable(err error) bool {
 	return false
 }
 
-// pause waits before attempt n+2; false when ctx ended first.
+// pause waits before attempt n+2. It returns false if ctx ends first.
 func pause(ctx context.Context, n int) bool {
 	ceiling := min(firstBackoff<<n, maxBackoff)
 	select {

@@ -198,7 +198,7 @@ func TestMetadataServiceIsAskedForAWSOnly(t *testing.T) {
 }
 
 // A role is assumed with a token or with the keys of another profile, at the endpoint that is set
-// for STS, with the authorities of AWS_CA_BUNDLE.
+// for STS, with the CAs of AWS_CA_BUNDLE.
 func TestRoles(t *testing.T) {
 	var form atomic.Value
 	sts := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -62,7 +62,7 @@ func TestRegionIsThatOfTheBucket(t *testing.T) {
 	}
 }
 
-// The response to HEAD has no reason, so that of GET is used.
+// The response to HEAD contains no reason, so the reason from a GET is used.
 func TestRefusedHeadIsExplained(t *testing.T) {
 	for code, permitted := range map[string]bool{"AccessDenied": false, "InvalidAccessKeyId": true} {
 		f := s3test.NewFake(t)
@@ -141,8 +141,7 @@ func TestHostsOfAWS(t *testing.T) {
 	}
 }
 
-// An upload is continued at the server where it was begun, even if the settings lead to another
-// one.
+// An upload resumes on the server where it began, even if the settings name a different server.
 func TestSites(t *testing.T) {
 	private, other := s3test.NewFake(t), s3test.NewFake(t)
 	first := openObjects(t, s3.Config{Endpoint: private.Endpoint, Region: "eu-west-1", Addressing: s3.AddressPath})

@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 )
 
-// Site identifies the server of c and how requests to it are made, without credentials: a URL
-// whose query has region and addressing. For AWS it is only the query.
+// Site identifies the server of c and how requests to it are made, without credentials. The result
+// is a URL whose query has the region and the addressing style, or only the query for AWS.
 func (c Config) Site() string {
 	c = c.withDefaults()
 	if c.Endpoint == DefaultEndpoint {
@@ -23,7 +23,7 @@ func (c Config) Site() string {
 	return c.Endpoint + "?" + query.Encode()
 }
 
-// at returns c for the server of a site.
+// at returns a copy of c for the server of a site.
 func (c Config) at(site string) (Config, error) {
 	endpoint, query, _ := strings.Cut(site, "?")
 	c.Endpoint, c.Region, c.Addressing = endpoint, "", AddressAuto

@@ -118,17 +118,18 @@ type exchange struct {
 	bucket string
 	// body, when not nil, is the request body.
 	body []byte
-	// header is added to that of minio-go.
+	// header is added to the headers that minio-go sets.
 	header http.Header
 
-	// query, if not "", replaces that of minio-go. The response body is then cut at maxListing.
+	// query, if not "", replaces the query that minio-go sets. The response body is then truncated
+	// at maxListing.
 	query string
 
 	// unsigned is the reason why the request had no signature, "" if it had one.
 	unsigned string
-	// awaitRenewal is that of the Config.
+	// awaitRenewal is Config.AwaitRenewal.
 	awaitRenewal bool
-	// answer, when not nil, gets the body of the answer as it is read.
+	// answer, if not nil, receives the response body as it is read.
 	answer *bytes.Buffer
 
 	// bodies counts the bodies that the transport has not closed yet.
@@ -137,8 +138,8 @@ type exchange struct {
 	mu   sync.Mutex // guards the fields below
 	sent bool
 	err  error
-	// serverDate is the Date header of the last answer and skew its distance
-	// from this machine's clock, when known.
+	// serverDate is the Date header of the last response, and skew is its difference from this
+	// machine's clock, if known.
 	serverDate time.Time
 	skew       time.Duration
 }
@@ -224,8 +225,8 @@ func (rt exchangeTransport) RoundTrip(req *http.Request) (*http.Response, error)
 		req.URL.RawQuery = t.query
 	}
 	if len(t.body) > 0 && req.ContentLength == int64(len(t.body)) {
-		// With GetBody the transport itself repeats a request that met a
-		// connection closed while idle, and only if nothing was written.
+		// With GetBody the transport retries a request on a connection that was closed while idle,
+		// but only if nothing was written.
 		req.GetBody = func() (io.ReadCloser, error) { return t.reader(), nil }
 	} else if req.Body != nil {
 		body, err := io.ReadAll(req.Body)

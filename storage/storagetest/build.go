@@ -23,8 +23,8 @@ type testUpload struct {
 	parts   []storage.Part
 }
 
-// newTestUpload plans an object with a number of parts: all but the last have the minimum size of
-// the store, at least 64 KiB, the last is shorter. The content is different each time.
+// newTestUpload plans an object with a number of parts. All parts but the last have the store's
+// minimum size, and at least 64 KiB; the last part is shorter. The content is different each time.
 func newTestUpload(f ObjectFixture, name string, parts int) *testUpload {
 	b := &testUpload{f: f, up: storage.Upload{Name: name}, token: "t-" + rand.Text()}
 	size := max(int(f.Store.Limits().MinPart), 64<<10) + 1

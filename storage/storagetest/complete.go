@@ -156,7 +156,7 @@ func objectPartStale(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// Several attempts at one name complete at once: one object stays, whole.
+// Several attempts for one name complete concurrently. Exactly one object remains, intact.
 func objectCompleteRace(t *testing.T, f ObjectFixture) {
 	name := f.NewName(t)
 	builds := make([]*testUpload, 4)

@@ -54,16 +54,15 @@ type Call struct {
 
 // Fault is what happens to a call. The zero Fault does nothing.
 type Fault struct {
-	// Kind is the error the caller gets, "" for none. A call that changes
-	// nothing has no unknown outcome: there ErrUnknown becomes ErrUnavailable.
+	// Kind is the error that the caller gets, or "" for none. A read-only call cannot have an
+	// unknown outcome, so for such a call ErrUnknown becomes ErrUnavailable.
 	Kind storage.Kind
 	// Executed lets the call happen before it is reported as failed; its real
 	// outcome is lost.
 	Executed bool
 	// Delay is how long the call waits before anything else.
 	Delay time.Duration
-	// Until, if not nil, is a channel whose closing the call waits for before
-	// anything else.
+	// Until, if not nil, blocks the call at its start until the channel is closed.
 	Until <-chan struct{}
 }
 
@@ -99,7 +98,7 @@ func FailOps(fault Fault, ops ...Op) func(Call) Fault {
 // Faults wraps stores so that calls fail as Hook decides. All stores of one Faults share one
 // count. It is safe for concurrent use; waiting works in virtual time.
 type Faults struct {
-	// Hook returns the fault of each call before that is made; nil means no faults. It is not
+	// Hook returns the fault for each call before the call is made; nil means no faults. It is not
 	// called concurrently, and must not be changed after the first call.
 	Hook func(Call) Fault
 
@@ -127,8 +126,8 @@ func (f *Faults) decide(op Op, name string) Fault {
 	return f.Hook(call)
 }
 
-// do makes one call. Drop releases the result of an executed call whose outcome is unknown; it is
-// not called after an error.
+// do makes one call. The function drop releases the result of an executed call whose outcome is
+// reported as unknown; it is not called after an error.
 func do[T any](ctx context.Context, f *Faults, op Op, name string, run func() (T, error), drop func(T)) (T, error) {
 	var none T
 	fault := f.decide(op, name)

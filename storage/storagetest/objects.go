@@ -129,7 +129,7 @@ func objectInvisible(t *testing.T, f ObjectFixture) {
 func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	since := time.Now().Add(-time.Second)
 	b := begin(t, f, 1)
-	// The upload has no parts: without its id none can have been stored.
+	// The upload has no parts, because none can be stored without its id.
 	for _, store := range []storage.ObjectStore{f.Store, f.Second} {
 		b.up = must(store.Begin(t.Context(), b.up.Name, storage.BeginOptions{
 			Token: b.token, Size: b.size(), Retry: true, Since: since,
@@ -152,8 +152,8 @@ func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// Two attempts at one name never mix, and a retried begin of one leaves the
-// other alone.
+// Two attempts for the same name never mix, and a retried Begin of one attempt does not affect the
+// other.
 func objectTwoAttempts(t *testing.T, f ObjectFixture) {
 	first := begin(t, f, 2)
 	first.store(t, 0)
@@ -281,8 +281,8 @@ func objectOpen(t *testing.T, f ObjectFixture) {
 	wantKind(t, err, storage.ErrInvalid)
 }
 
-// objectDelete removes what is published, twice and by two instances, and
-// nothing else: the name can be built again.
+// objectDelete deletes a published object twice, from two instances, and checks that nothing else
+// is removed and the name can be used again.
 func objectDelete(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)

@@ -23,7 +23,7 @@ func objectAnyOrder(t *testing.T, f ObjectFixture) {
 	b.wantPublished(t)
 }
 
-// The last write of a part counts.
+// The last write of a part wins.
 func objectPartAgain(t *testing.T, f ObjectFixture) {
 	b := begin(t, f, 2)
 	b.storeAll(t)
@@ -85,7 +85,7 @@ func objectFailingSource(t *testing.T, f ObjectFixture) {
 		}
 	}
 	wantBuffered(t, f, w, whole[:w.Len()])
-	// An end without an error is no end of the part either.
+	// A source that ends without an error does not end the part either.
 	if n, err := w.ReadFrom(strings.NewReader("")); n != 0 || err != nil {
 		t.Fatalf("nothing: %d, %v", n, err)
 	}

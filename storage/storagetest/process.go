@@ -25,8 +25,8 @@ func Main(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Role returns what [Process] was given, for TestRole. In other processes it skips
-// the test.
+// Role returns the arguments that were passed to [Process], for TestRole. In other processes it
+// skips the test.
 func Role(t *testing.T) (role, root string) {
 	role = os.Getenv(roleEnv)
 	if role == "" {
@@ -43,9 +43,8 @@ func Process(role, root string) *exec.Cmd {
 	return cmd
 }
 
-// KillAfter starts a process and kills it with SIGKILL once it has printed that many
-// lines that begin with "ack ". It returns the rest of the last such line. The process
-// may also kill itself before.
+// KillAfter starts a process and kills it with SIGKILL once it has printed acks lines that begin
+// with "ack ". It returns the rest of the last such line. The process may also kill itself earlier.
 func KillAfter(t *testing.T, cmd *exec.Cmd, acks int) (last string) {
 	t.Helper()
 	out, err := cmd.StdoutPipe()
@@ -83,8 +82,8 @@ func OpenFiles(t *testing.T) int {
 	return len(entries)
 }
 
-// InParallel divides n calls among workers: worker w makes call w and every one
-// that is a multiple of workers after it.
+// InParallel divides n calls among workers. Worker w makes the calls w, w+workers, w+2*workers, and
+// so on.
 func InParallel(b *testing.B, workers, n int, run func(worker, i int) error) {
 	var wg sync.WaitGroup
 	for w := range workers {

@@ -13,8 +13,8 @@ func (b *testUpload) put(t *testing.T, store storage.ObjectStore, opts storage.C
 	return store.Put(t.Context(), b.up.Name, []byte(b.content[0]), opts)
 }
 
-// objectPut repeats a Put here and elsewhere, as after a lost answer or a crash, which loses the
-// content too.
+// objectPut repeats a Put in the same and in another instance, as after a lost response or after a
+// crash, which also loses the content.
 func objectPut(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 1)
 	opts := b.options()
@@ -54,7 +54,7 @@ func objectPutExists(t *testing.T, f ObjectFixture) {
 	wantNoLeftovers(t, f)
 }
 
-// objectPutRace puts several objects of one name at once: one stays, whole.
+// objectPutRace puts several objects under one name concurrently. Exactly one remains, intact.
 func objectPutRace(t *testing.T, f ObjectFixture) {
 	name := f.NewName(t)
 	objects := make([]*testUpload, 4)

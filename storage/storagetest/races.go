@@ -22,7 +22,7 @@ func recordProbe(t *testing.T, rs storage.RecordStore) {
 	}
 }
 
-// recordCounter lets many increment one number: no increment is lost.
+// recordCounter has many writers increment one number, and checks that no increment is lost.
 func recordCounter(t *testing.T, rs storage.RecordStore) {
 	const each = 3
 	must(rs.Create(t.Context(), "n", []byte("0 -")))(t)

@@ -92,8 +92,8 @@ func recordDelete(t *testing.T, rs storage.RecordStore) {
 	v1 := must(rs.Create(ctx, "k", []byte("one")))(t)
 	v2 := must(rs.CompareAndSwap(ctx, "k", []byte("two"), v1))(t)
 
-	// A store that ignores the condition has deleted the key; one that
-	// honours it says so and keeps the key.
+	// A store that ignores the condition has deleted the key. A store that honors it returns an
+	// error and keeps the key.
 	if err := rs.Delete(ctx, "k", v1); err != nil {
 		wantKind(t, err, storage.ErrMismatch)
 		wantRecord(t, rs, "k", "two", v2)

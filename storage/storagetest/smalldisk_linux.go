@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// SmallDisk returns a folder with room for 8 MiB. It skips the test where that needs a
-// right that the process lacks.
+// SmallDisk returns a folder with a capacity of 8 MiB. It skips the test if the process lacks the
+// required privilege.
 func SmallDisk(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()

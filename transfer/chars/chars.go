@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// Unprintable reports whether a character changes how text around it is shown
-// or read: controls, and marks of direction, which make a name look like
-// another one (Unicode, Bidi_Control).
+// Unprintable reports whether a character changes how the surrounding text is displayed or read.
+// These are control characters and direction marks (Unicode's Bidi_Control), which can make one
+// name look like another.
 func Unprintable(r rune) bool { return unicode.IsControl(r) || bidiControl(r) }
 
 func bidiControl(r rune) bool {
@@ -17,8 +17,7 @@ func bidiControl(r rune) bool {
 		0x202A <= r && r <= 0x202E || 0x2066 <= r && r <= 0x2069
 }
 
-// Only reports whether s consists of letters and digits of ASCII and of the
-// characters of extra.
+// Only reports whether s contains only ASCII letters, ASCII digits and the characters in extra.
 func Only(s, extra string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' ||
@@ -26,7 +25,7 @@ func Only(s, extra string) bool {
 	})
 }
 
-// Printable replaces what a terminal would act on.
+// Printable replaces the characters that a terminal would interpret.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if Unprintable(r) {

@@ -1,2 +1,2 @@
-// Package chars checks which characters a text from outside has, and makes it safe to show.
+// Package chars checks the characters of untrusted text, and makes such text safe to display.
 package chars

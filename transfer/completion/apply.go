@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// retryInterval is the time after which an effect without an answer is repeated.
+	// retryInterval is the time after which an effect without a response is repeated.
 	retryInterval = time.Minute
 	// checkInterval is the time between two checks of the members or the task, in case a report
 	// was lost.
 	checkInterval = 5 * time.Minute
-	// cancelDelay is the time that members have to answer CheckMembers before they are canceled:
-	// canceling a failed member would discard its bytes.
+	// cancelDelay is how long members have to respond to CheckMembers before they are canceled.
+	// Canceling a failed member would discard its bytes.
 	cancelDelay = 5 * time.Second
 	// maxMemberBytes bounds the ids of all members, so that they fit into a record.
 	maxMemberBytes = 3 << 20
-	// memberOverhead is the size in a record of an id, in addition to its characters.
+	// memberOverhead is the number of bytes that an id needs in a record besides its characters.
 	memberOverhead = 3
 )
 
@@ -44,9 +44,8 @@ func New(spec Spec, now time.Time, adopt ...string) (State, []Effect) {
 	return m.State, m.effects
 }
 
-// Apply decides what a group does next. It takes the state and an event and returns the new state
-// and the effects to carry out, in order. The given state and its maps must not be used
-// afterwards.
+// Apply decides what a group does next. Given the state and an event, it returns the new state and
+// the effects to execute, in order. The given state and its maps must not be used afterwards.
 //
 // A command is refused with completion.enabled, members.invalid or state.conflict, or with
 // server.overloaded while the members are not known. A report that does not fit the phase is
@@ -152,8 +151,8 @@ func (m *machine) refuse(code errcode.Code, command, why string) *errcode.Error 
 	}
 }
 
-// onRecovered continues what the record says is unfinished. The phases of members are checked
-// again: a failed member may have been retried.
+// onRecovered resumes the unfinished work in the record. The phases of members are checked again,
+// because a failed member may have been retried.
 func (m *machine) onRecovered() {
 	m.memory = memory{cancelAt: m.now.Add(cancelDelay)}
 	if m.Phase == PhaseOpen || m.Phase == PhaseEnabled {
@@ -182,7 +181,7 @@ func (m *machine) onTick() {
 	m.onTime()
 }
 
-// requestOutstanding repeats the effects whose answers are missing.
+// requestOutstanding repeats the effects that have had no response.
 func (m *machine) requestOutstanding() {
 	m.memory.lastCheck = m.now
 	switch m.Phase {
@@ -258,7 +257,7 @@ func (m *machine) wakeUp() {
 	}
 }
 
-// earliest returns the first of the times that are not zero.
+// earliest returns the earliest nonzero time.
 func earliest(times ...time.Time) (first time.Time) {
 	for _, t := range times {
 		if !t.IsZero() && (first.IsZero() || t.Before(first)) {

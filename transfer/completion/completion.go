@@ -10,20 +10,20 @@ import (
 	"godwit/transfer/task"
 )
 
-// Policy says when a group fires.
+// Policy determines when a group fires.
 type Policy string
 
 // The policies. AllFinished is the default.
 const (
-	// AllFinished: when all members have ended, however they did.
+	// AllFinished fires when all members have ended, with any outcome.
 	AllFinished Policy = "ALL_FINISHED"
-	// AllSucceeded: when all members have ended, if all completed.
+	// AllSucceeded fires when all members have completed successfully.
 	AllSucceeded Policy = "ALL_SUCCEEDED"
-	// Quorum: as soon as Spec.Quorum members have completed.
+	// Quorum fires as soon as Spec.Quorum members have completed.
 	Quorum Policy = "QUORUM"
 )
 
-// Spec is what a user asked for.
+// Spec is the user's specification of a group.
 type Spec struct {
 	ID     string
 	Policy Policy
@@ -49,22 +49,22 @@ type Phase string
 
 // The phases.
 const (
-	// PhaseOpen: accepts members, and never fires.
+	// PhaseOpen means that the group accepts members and does not fire.
 	PhaseOpen Phase = "OPEN"
-	// PhaseEnabled: accepts no more members, and waits for them to end.
+	// PhaseEnabled means that the group accepts no more members, and waits for its members to end.
 	PhaseEnabled Phase = "ENABLED"
 	// PhaseTriggered: the task was created and has not ended.
 	PhaseTriggered Phase = "TRIGGERED"
 	// PhaseDone: the task has succeeded, or there is none.
 	PhaseDone Phase = "DONE"
-	// PhaseFailed: the policy cannot be met, or the task was given up.
+	// PhaseFailed: the policy cannot be met, or the task was abandoned.
 	PhaseFailed Phase = "FAILED"
 )
 
 // Ended reports whether p is final.
 func (p Phase) Ended() bool { return p == PhaseDone || p == PhaseFailed }
 
-// MaxMembers is how many members a group has at most.
+// MaxMembers is the maximum number of members of a group.
 const MaxMembers = 100_000
 
 // State is the state of a group. The record has all of it except the phases of members, which can
@@ -73,17 +73,17 @@ const MaxMembers = 100_000
 type State struct {
 	Spec  Spec
 	Phase Phase
-	// Run distinguishes this group from earlier groups with the same id, and so their tasks; "" in
+	// Run distinguishes this group and its tasks from earlier groups with the same id. It is "" in
 	// old records.
 	Run string
-	// Adopting are the members of Spec.Parent that are to be retried as members of this group, in
-	// order; nil when all of them are adopted. Until then the record does not list them in
+	// Adopting lists, in order, the members of Spec.Parent that are to be retried as members of
+	// this group. It is nil once all are adopted; until then the record does not list them in
 	// Members.
 	Adopting []string
 	// Members maps the id of each member to the phase in which it ended, or to "".
 	Members map[string]transfer.Phase
-	// MembersUnread: some members are not in the group's own record and have not been read yet.
-	// Nobody can join until they are.
+	// MembersUnread means that some members are stored outside the group's own record and have not
+	// been read yet. No transfer can join until they are read.
 	MembersUnread bool
 	// Completed, Failed and Canceled count members that have ended.
 	Completed, Failed, Canceled int
@@ -107,8 +107,9 @@ type memory struct {
 	bytes int
 	// adopting are the ids in State.Adopting that are not adopted yet.
 	adopting map[string]bool
-	// decision is set from when the group decides until that is recorded. uncreated are the tasks
-	// that must be created first; taskEnded: the group's task has already ended.
+	// decision is set from the time the group decides until the decision is recorded. uncreated
+	// lists the tasks that must be created first. taskEnded means that the group's task has already
+	// ended.
 	decision  *decision
 	uncreated []Effect
 	taskEnded bool
@@ -123,7 +124,7 @@ type memory struct {
 // decision is the outcome of a group: err is nil if its policy is met.
 type decision struct{ err *errcode.Error }
 
-// WaitingOn returns the first members in order that the decision waits for.
+// WaitingOn returns, in order, up to limit members that the decision is waiting for.
 func (s *State) WaitingOn(limit int) []string {
 	if s.Phase != PhaseOpen && s.Phase != PhaseEnabled {
 		return nil

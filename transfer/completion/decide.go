@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// decide fires the group or fails it, as soon as its policy says so.
+// decide fires or fails the group as soon as its policy determines the outcome.
 func (m *machine) decide() {
 	if !m.undecided() {
 		return
@@ -37,9 +37,9 @@ func (m *machine) decide() {
 	}
 }
 
-// conclude makes the decision, which is final. The task is created before the decision is
-// recorded. So if two owners decide at the same time, only one creates the task, and no record
-// says that the group has fired while there is no task.
+// conclude makes the final decision. The task is created before the decision is recorded, so a
+// record never shows a fired group without a task. If two owners decide at the same time, only one
+// creates the task.
 func (m *machine) conclude(err *errcode.Error) {
 	m.Unsuccessful = nil
 	for id, phase := range m.Members {
@@ -58,7 +58,7 @@ func (m *machine) conclude(err *errcode.Error) {
 	m.recordDecision()
 }
 
-// markCreated removes a task that exists from those to be created.
+// markCreated removes an existing task from the list of tasks to create.
 func (m *machine) markCreated(is func(Effect) bool) {
 	if m.memory.decision != nil {
 		m.memory.uncreated = slices.DeleteFunc(slices.Clone(m.memory.uncreated), is)
@@ -98,8 +98,8 @@ func (m *machine) outcome() Phase {
 	return PhaseDone
 }
 
-// onTaskEnded ends the group with its task. A failed group becomes DONE if its task is delivered
-// again and succeeds.
+// onTaskEnded ends the group when its task ends. A failed group becomes DONE if its task is
+// redelivered and succeeds.
 func (m *machine) onTaskEnded(ev TaskEnded) {
 	switch {
 	case m.Phase == PhaseEnabled:

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// Effect is an output of Apply: something the caller must do, in order. Effects after a Persist
-// wait until the record is written, and are dropped if another owner has written it. An effect
-// without an answer is repeated, so each may come several times.
+// Effect is an output of Apply: an action that the caller must execute, in order. Effects after a
+// Persist wait until the record is written, and are dropped if another owner has written it. An
+// effect without a response is repeated, so each may occur several times.
 type Effect interface{ effect() }
 
 // The effects.
@@ -18,10 +18,11 @@ type (
 	// ReadMembers reads the members that are not in the group's own record. Answered by
 	// MembersRead.
 	ReadMembers struct{}
-	// StartMembers starts the idle ones among the named members.
+	// StartMembers starts the named members that are idle.
 	StartMembers struct{ IDs []string }
-	// CheckMembers reads the phases of all members. Answered by Ended for each that has ended, by
-	// Left for each that has no record, and by Retried for each that had failed and runs again.
+	// CheckMembers reads the phases of all members. The responses are Ended for each member that
+	// has ended, Left for each member without a record, and Retried for each failed member that is
+	// running again.
 	CheckMembers struct{}
 	// CancelMembers cancels the named members that have not ended.
 	CancelMembers struct{ IDs []string }
@@ -37,8 +38,8 @@ type (
 		ID   string
 		Spec task.Spec
 	}
-	// AskTask asks whether the task has ended. Answered by TaskEnded if it has, with
-	// task.not_found if it is gone.
+	// AskTask asks whether the task has ended. If it has, the response is TaskEnded, with the error
+	// task.not_found if the task no longer exists.
 	AskTask struct{ ID string }
 	// Notify creates a task that sends a notification of the outcome, if there is none with this
 	// id. Index is its index in Spec.Notifications. Answered by Notified.

@@ -12,7 +12,7 @@ type Event interface{ event() }
 
 // Commands. Each may be refused, see Apply.
 type (
-	// Join adds a member. The caller answers the transfer once the record is written. Joining
+	// Join adds a member. The caller responds to the transfer once the record is written. Joining
 	// again changes nothing.
 	Join struct{ ID string }
 	// Enable closes the group for new members and lets it fire.
@@ -45,8 +45,8 @@ type (
 	TaskCreated struct{}
 	// Notified answers Notify.
 	Notified struct{ Index int }
-	// TaskEnded reports that the group's task has succeeded, or was given up because of Err. It
-	// also answers AskTask.
+	// TaskEnded reports that the group's task has succeeded, or was abandoned because of Err. It is
+	// also the response to AskTask.
 	TaskEnded struct {
 		Succeeded bool
 		Err       *errcode.Error

@@ -18,9 +18,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// A history is a text file: a line "spec …", lines "> event …", and after each
-// event what Apply made of it: its effects, indented, and a summary of the
-// state. Lines that begin with "#" are comments. To accept changed output run
+// A history is a text file with one line "spec …" and lines "> event …". Each event is followed by
+// the result of Apply: the effects, indented, and a summary of the state. Lines that begin with "#"
+// are comments. To accept changed output, run
 //
 //	go test ./transfer/completion -run TestHistories -rewrite
 var rewrite = flag.Bool("rewrite", false, "rewrite the histories in testdata")

@@ -21,7 +21,7 @@ func NotificationID(group, run string, index int) string {
 	return derive("note"+strconv.Itoa(index)+"_", withRun(group, run))
 }
 
-// withRun distinguishes groups that had the same id one after the other.
+// withRun distinguishes successive groups with the same id.
 func withRun(group, run string) string {
 	if run == "" {
 		return group
@@ -29,9 +29,9 @@ func withRun(group, run string) string {
 	return group + "-" + run
 }
 
-// derive adds a prefix to an id, within its namespace. If the result is too long, its end is replaced by a digest and it
-// has exactly the maximum length, which no other result has. So different ids have different
-// results.
+// derive adds a prefix to an id, within its namespace. If the result is too long, its end is
+// replaced by a digest. Only such results have exactly the maximum length, so different ids have
+// different results.
 func derive(prefix, id string) string {
 	return namespace.Derive(id, func(id string) string { return withPrefix(prefix, id) })
 }
@@ -45,11 +45,11 @@ func withPrefix(prefix, id string) string {
 	return prefix + id[:maxID-len(prefix)-len(digest)] + digest
 }
 
-// retrySuffix is between an id and the number of the retry.
+// retrySuffix separates an id from the number of the retry.
 const retrySuffix = "-r"
 
-// RetryID returns the id of the group that retries another one: id-r1, then id-r2 for a retry of
-// that group.
+// RetryID returns the id of the group that retries parent: id-r1, then id-r2 for a retry of that
+// group.
 func RetryID(parent Spec) string {
 	ns, base := namespace.Split(parent.ID)
 	number := 0

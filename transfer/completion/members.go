@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// undecided reports whether all members are known and the group waits for their ends.
+// undecided reports whether all members are known and the group is waiting for them to end.
 func (m *machine) undecided() bool {
 	return m.Phase == PhaseEnabled && !m.MembersUnread && m.memory.decision == nil
 }
@@ -89,7 +89,7 @@ func (m *machine) counter(phase transfer.Phase) *int {
 }
 
 // onEnded sets the phase of a member that has ended. Only failed members can be retried, so later
-// reports about others are ignored.
+// reports about other ended members are ignored.
 func (m *machine) onEnded(ev Ended) {
 	phase, member := m.Members[ev.ID]
 	if !member || !m.membersMatter() || !ev.Phase.Terminal() || phase.Terminal() && phase != transfer.PhaseFailed {
@@ -105,7 +105,8 @@ func (m *machine) onRetried(id string) {
 	}
 }
 
-// onLeft removes a member whose record is gone. In an enabled group it counts as canceled instead.
+// onLeft removes a member whose record is gone. In an enabled group the member counts as canceled
+// instead.
 func (m *machine) onLeft(id string) {
 	phase, member := m.Members[id]
 	switch {
@@ -140,15 +141,15 @@ func (m *machine) onMembersRead(ids []string) {
 	m.enableAdopted()
 }
 
-// checkOpenMembers reads the phases of an open group's members, to show them.
+// checkOpenMembers reads the phases of an open group's members, for display.
 func (m *machine) checkOpenMembers() {
 	if m.Phase == PhaseOpen && len(m.Members) > 0 {
 		m.do(CheckMembers{})
 	}
 }
 
-// checkWaitingMembers starts idle members and reads the phases of all. Both are repeated, because
-// a lost start would block the group for ever.
+// checkWaitingMembers starts idle members and reads the phases of all members. Both steps are
+// repeated, because a lost start would block the group forever.
 func (m *machine) checkWaitingMembers() {
 	ids := m.waiting()
 	if len(ids) == 0 {
@@ -174,8 +175,8 @@ func (m *machine) toAdopt() []string {
 	return slices.Sorted(maps.Keys(m.memory.adopting))
 }
 
-// onAdopted removes one member from those to be adopted. The record is not written for each:
-// adopting a member twice does no harm.
+// onAdopted removes one member from the members to adopt. The record is not written for each
+// member, because adopting a member twice is harmless.
 func (m *machine) onAdopted(id string, member bool) {
 	if m.Phase != PhaseOpen || !m.memory.adopting[id] {
 		return
@@ -187,8 +188,8 @@ func (m *machine) onAdopted(id string, member bool) {
 	m.enableAdopted()
 }
 
-// enableAdopted enables a group that has adopted all its members. From then on they are in Members
-// of the record, so the members read from elsewhere must be known too.
+// enableAdopted enables a group that has adopted all its members. The record then lists them in
+// Members, so the members stored outside the record must also have been read.
 func (m *machine) enableAdopted() {
 	if m.Phase == PhaseOpen && len(m.Adopting) > 0 && len(m.memory.adopting) == 0 && !m.MembersUnread {
 		m.enable()

@@ -16,10 +16,10 @@ const (
 	maxAutoEnable = 30 * 24 * time.Hour
 )
 
-// Normalize checks a Spec and returns it in its canonical form, with defaults
-// filled in. It does not change its argument, and leaves the task to
-// task.Normalize. It fails with id.invalid, policy.invalid, duration.invalid,
-// members.invalid, label.invalid or what request.NormalizeNotifications says.
+// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. It does
+// not change its argument, and leaves the task to task.Normalize. It fails with id.invalid,
+// policy.invalid, duration.invalid, members.invalid, label.invalid or an error of
+// request.NormalizeNotifications.
 func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 	if err := checkID(s.ID); err != nil {
 		return Spec{}, err
@@ -86,8 +86,8 @@ func checkTimes(s Spec, now time.Time) *errcode.Error {
 	return nil
 }
 
-// checkTask refuses a task whose transfers would join the group that must end before they are
-// created.
+// checkTask refuses a task whose transfers would join this same group, which must end before they
+// are created.
 func checkTask(s Spec) *errcode.Error {
 	if s.Task == nil || s.Task.Kind != task.Submit || s.Task.Template == nil {
 		return nil

@@ -5,8 +5,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// notifications returns the tasks that send the outcome. It is a success if the policy is met and,
-// except with a quorum, all members completed.
+// notifications returns the tasks that send the outcome. The outcome is a success if the policy is
+// met and, unless the policy is Quorum, all members completed.
 func (m *machine) notifications() []Effect {
 	err := m.memory.decision.err
 	success := err == nil && (m.Spec.Policy == Quorum || m.Completed == len(m.Members))

@@ -20,12 +20,12 @@ type simulation struct {
 	t             *rapid.T
 	now           time.Time
 	state, record State
-	// pending are effects that are not carried out yet, in order.
+	// pending are the effects that have not been executed yet, in order.
 	pending []Effect
 	// answers are events that the owner has not received yet.
 	answers []Event
-	// members are the transfers whose records name the group; acknowledged those that were told
-	// that they joined; elsewhere those that are not in the group's first record.
+	// members are the transfers whose records name the group. acknowledged are the members whose
+	// join was confirmed, and elsewhere are the members that are not in the group's first record.
 	members      map[string]transfer.Phase
 	acknowledged map[string]bool
 	elsewhere    []string
@@ -108,7 +108,7 @@ type joined struct {
 	id string
 }
 
-// step carries out the first effect; false when there is none.
+// step executes the first effect, and reports whether there was one.
 func (w *simulation) step() bool {
 	if len(w.answers) > 0 && (len(w.pending) == 0 || w.mostly()) {
 		ev := w.answers[0]
@@ -123,7 +123,7 @@ func (w *simulation) step() bool {
 	w.pending = w.pending[1:]
 	switch e := e.(type) {
 	case Persist:
-		// One write covers all that wait.
+		// One write covers all pending writes.
 		w.pending = slices.DeleteFunc(w.pending, func(e Effect) bool { return e == Effect(Persist{}) })
 		w.persists++
 		w.write(reload(w.state))
@@ -259,7 +259,7 @@ func (w *simulation) randomEvent() {
 	}
 }
 
-// join lets a transfer join whose record names the group.
+// join sends Join for a transfer whose record names the group.
 func (w *simulation) join(id string) {
 	if _, there := w.members[id]; !there {
 		return
@@ -282,7 +282,7 @@ func (w *simulation) report(id string) {
 	}
 }
 
-// crash drops everything but the record, after some of the effects.
+// crash executes some of the effects, and then drops everything but the record.
 func (w *simulation) crash() {
 	for range rapid.IntRange(0, 3).Draw(w.t, "before") {
 		w.step()
@@ -292,8 +292,8 @@ func (w *simulation) crash() {
 	w.apply(Recovered{})
 }
 
-// Whatever is lost and whenever the owner crashes, a group counts every acknowledged member,
-// decides once, and ends after its members.
+// Under any lost messages and owner crashes, a group counts every acknowledged member, decides
+// once, and ends after its members.
 func TestRandomEvents(t *testing.T) {
 	// The default number of checks misses errors that occur once in a thousand runs.
 	for range 60 {

@@ -6,13 +6,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// RetrySpec returns the spec of a group that retries the failed members of an ended one: pass it
-// to New with the same members to adopt. Its id is derived from the parent's, so that a second
-// retry finds the same group.
+// RetrySpec returns the spec of a group that retries the failed members of an ended group. Pass the
+// spec to New, with the same members to adopt. Its id is derived from the parent's, so that a
+// second retry finds the same group.
 //
-// A deadline that has passed is removed, and a quorum is reduced by the members that completed, to
-// at least one and at most all members. The retry is refused with state.conflict while the parent
-// has not ended, and if no member has failed.
+// A deadline that has passed is removed. A quorum is reduced by the number of completed members,
+// but stays between one and the number of members. The retry is refused with state.conflict if the
+// parent has not ended or no member has failed.
 func RetrySpec(parent State, failed []string, now time.Time) (Spec, *errcode.Error) {
 	m := &machine{State: parent}
 	if !parent.Phase.Ended() {

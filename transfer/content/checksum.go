@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Checksum is a declared digest of a content. Its zero value is none.
+// Checksum is a declared digest of content. The zero value means no checksum.
 type Checksum struct {
 	// Algorithm is md5, sha1, sha256, sha384 or sha512; Digits are in lower-case hex.
 	Algorithm, Digits string
@@ -92,8 +92,8 @@ func invalidChecksum(format string, args ...any) *errcode.Error {
 // Checksums are digests of one content: at most one for each algorithm, the strongest first.
 type Checksums []Checksum
 
-// Add returns the checksums with more of them, and does not change c. It fails with checksum.mismatch
-// if two of one algorithm differ.
+// Add returns the union of c and more, without modifying c. It fails with checksum.mismatch if two
+// checksums of the same algorithm differ.
 func (c Checksums) Add(more ...Checksum) (Checksums, *errcode.Error) {
 	c = slices.Clone(c)
 	for _, sum := range more {

@@ -17,7 +17,7 @@ import (
 // algorithm is a digest algorithm.
 type algorithm struct {
 	name string
-	// size is that of a digest in bytes.
+	// size is the length of a digest in bytes.
 	size int
 	make func() hash.Hash
 }
@@ -39,17 +39,17 @@ func digestSize(name string) int {
 	return algorithms[i].size
 }
 
-// CRC64 is the algorithm that is computed for every content.
+// CRC64 is the algorithm that is computed for all content.
 const CRC64 = "crc64nvme"
 
 // CRC64Checksum returns a CRC-64/NVME as a checksum.
 func CRC64Checksum(sum uint64) Checksum { return Checksum{CRC64, fmt.Sprintf("%016x", sum)} }
 
-// gitBlob begins the name of the algorithm with which Git hashes a file. The size of the file follows,
-// because it is hashed before the content.
+// gitBlob is the prefix of the name of Git's file hash algorithm. The size of the file follows the
+// prefix, because Git hashes the size before the content.
 const gitBlob = "git-blob/"
 
-// GitBlobChecksum returns the Git hash of a file of some size as a checksum.
+// GitBlobChecksum returns the Git hash of a file of the given size as a checksum.
 func GitBlobChecksum(size int64, digits string) Checksum {
 	return Checksum{fmt.Sprint(gitBlob, size), digits}
 }
@@ -61,8 +61,8 @@ var serverAlgorithms = append([]algorithm{
 	{"crc32", crc32.Size, func() hash.Hash { return crc32.NewIEEE() }},
 }, algorithms...)
 
-// ServerChecksum returns the digest from a server that is cheapest to compare, given all by
-// algorithm. Invalid digests are ignored.
+// ServerChecksum returns the server digest that is cheapest to compare; sums is keyed by algorithm.
+// Invalid digests are ignored.
 func ServerChecksum(sums map[string][]byte) Checksum {
 	for _, a := range serverAlgorithms {
 		if sum := sums[a.name]; len(sum) == a.size {
@@ -72,13 +72,13 @@ func ServerChecksum(sums map[string][]byte) Checksum {
 	return Checksum{}
 }
 
-// Digester computes digests of a content: the SHA-256, one in another algorithm, or both.
+// Digester computes the SHA-256 of content, a digest in one other algorithm, or both.
 type Digester struct {
 	names  []string
 	hashes []hash.Hash
 }
 
-// NewDigester returns a Digester for some algorithms.
+// NewDigester returns a Digester for the named algorithms.
 func NewDigester(names ...string) *Digester {
 	d := &Digester{names: names}
 	for _, name := range names {
@@ -102,7 +102,7 @@ func (d *Digester) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// State returns the state for continuing in another process.
+// State returns the state from which another process can resume.
 func (d *Digester) State() []byte {
 	var state []byte
 	for _, h := range d.hashes {
@@ -111,8 +111,8 @@ func (d *Digester) State() []byte {
 	return state
 }
 
-// Restore continues from a state, and reports whether it was valid; an empty state is the
-// beginning.
+// Restore resumes from a state, and reports whether the state was valid. An empty state is the
+// initial state.
 func (d *Digester) Restore(state []byte) bool {
 	if len(state) == 0 {
 		return true
@@ -127,8 +127,8 @@ func (d *Digester) Restore(state []byte) bool {
 	return len(state) == 0
 }
 
-// Sums returns the digests in hex: the SHA-256, and the one in another algorithm; "" if it was not
-// computed.
+// Sums returns the SHA-256 and the digest in the other algorithm, in hex. A digest that was not
+// computed is "".
 func (d *Digester) Sums() (sum, other string) {
 	for i, h := range d.hashes {
 		if digits := hex.EncodeToString(h.Sum(nil)); d.names[i] == "sha256" {

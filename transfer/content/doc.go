@@ -1,2 +1,2 @@
-// Package content describes a content: its size, its version on a server, and its checksums.
+// Package content describes content by its size, its version on a server, and its checksums.
 package content

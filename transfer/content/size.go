@@ -10,7 +10,7 @@ import (
 // UnknownSize is used when the number of bytes is not known.
 const UnknownSize int64 = -1
 
-// ErrSize says how a size is written.
+// ErrSize is the error for a malformed size. It describes the valid format.
 var ErrSize = errors.New("must be a size such as 1048576, 256M or 1.5GiB, in powers of 1024")
 
 // units are powers of 1024.

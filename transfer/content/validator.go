@@ -8,32 +8,33 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Validator identifies one generation of content. Two answers belong together
-// only if their validators match (RFC 9110, section 8.8).
+// Validator identifies one generation of content. Two responses belong together only if their
+// validators match (RFC 9110, section 8.8).
 type Validator struct {
 	// ETag is the entity tag as sent, quotes and W/ included, or "".
 	ETag string
 	// LastModified is the Last-Modified date as sent, or "".
 	LastModified string
-	// Encoding is the Content-Encoding, "" for none: bytes in another one are other
-	// bytes.
+	// Encoding is the Content-Encoding, or "". The same content has different bytes in different
+	// encodings.
 	Encoding string
 	// Date is the date of the response from the server; zero if there was none.
 	Date time.Time
-	// Resource identifies what the redirects of a request led to, or is NotRedirected. It is ""
-	// if unknown. Tags and dates tell the versions of one resource apart, and say nothing about two.
+	// Resource identifies the target of a request's redirects. It is NotRedirected if there were
+	// none, and "" if unknown. Tags and dates distinguish versions of one resource, and cannot be
+	// compared across resources.
 	Resource string
-	// Revision is the commit that the content was read from, if its server has commits. Further ranges
-	// are read from it. Revisions are not compared: many have the same content.
+	// Revision is the commit that the content was read from, if its server has commits. Further
+	// ranges are read from that commit. Revisions are not compared, because many revisions have the
+	// same content.
 	Revision string
 }
 
 // NotRedirected is the Resource of a response that came from the requested URL.
 const NotRedirected = "."
 
-// strongAge is how much older than its answer a Last-Modified date must be to
-// tell versions apart (RFC 9110, section 8.8.2.2): two changes within a second
-// have the same date.
+// strongAge is how much older than its response a Last-Modified date must be to distinguish
+// versions (RFC 9110, section 8.8.2.2). Two changes within one second have the same date.
 const strongAge = 60 * time.Second
 
 // Empty reports whether the server sent neither an entity tag nor a date.
@@ -44,10 +45,10 @@ func (v Validator) Comparable(w Validator) bool {
 	return v.ETag != "" && w.ETag != "" || v.LastModified != "" && w.LastModified != ""
 }
 
-// Same reports whether answers with these validators may be of one version of
-// the content. Equal strong tags settle it, different tags as well; otherwise
-// the dates must agree too. What is absent on one side contradicts nothing:
-// whether answers may be joined at all is for [Validator.Strong] to say.
+// Same reports whether responses with these validators may have the same version of the content.
+// Equal strong tags prove that they do, and different tags that they do not; otherwise the dates
+// must also agree. A value that is absent on one side is no contradiction. [Validator.Strong]
+// decides whether responses may be joined at all.
 func (v Validator) Same(w Validator) bool {
 	if v.OtherResource(w) || v.Encoding != w.Encoding && !v.Empty() && !w.Empty() {
 		return false
@@ -71,10 +72,10 @@ func (v Validator) OtherResource(w Validator) bool {
 	return v.Resource != "" && w.Resource != "" && v.Resource != w.Resource
 }
 
-// Change compares the validators of two responses: "" for parts of one version, source.changed for
-// another version, source.other_copy if only the entity tags, encodings or resources differ.
-// Servers behind one name may tag the same content differently or redirect to changing mirrors,
-// and some make a new tag for every response.
+// Change compares the validators of two responses. It returns "" for the same version,
+// source.changed for a different version, and source.other_copy if only the entity tags, encodings
+// or resources differ. Servers behind one name may tag the same content differently or redirect to
+// changing mirrors, and some generate a new tag for every response.
 func (v Validator) Change(w Validator) errcode.Code {
 	sameDates := v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 	switch {
@@ -86,15 +87,15 @@ func (v Validator) Change(w Validator) errcode.Code {
 	return errcode.SourceChanged
 }
 
-// Strong reports whether two answers with this validator are equal byte for byte
-// (RFC 9110, section 8.8.1): it has a strong tag, or a date well before the
-// answer was made.
+// Strong reports whether two responses with this validator are equal byte for byte (RFC 9110,
+// section 8.8.1). That requires a strong tag, or a modification date well before the date of the
+// response.
 func (v Validator) Strong() bool {
 	return strongTag(v.ETag) || v.strongDate()
 }
 
 // IfRange returns the value of an If-Range header, or "" if none may be sent (RFC 9110, section
-// 13.1.5): never a weak tag, and a date only without a tag.
+// 13.1.5). It never returns a weak tag, and returns a date only if there is no tag.
 func (v Validator) IfRange() string {
 	switch {
 	case strongTag(v.ETag):
@@ -121,7 +122,7 @@ func strongTag(tag string) bool {
 	return len(tag) >= 2 && tag[0] == '"' && tag[len(tag)-1] == '"'
 }
 
-// opaque returns the tag without the prefix of weak ones.
+// opaque returns the tag without the W/ prefix of weak tags.
 func opaque(tag string) string { return strings.TrimPrefix(tag, "W/") }
 
 // sameDate compares dates as sent, and as instants when they are written in

@@ -17,7 +17,7 @@ import (
 // Version identifies content at a source.
 type Version struct {
 	Validator content.Validator
-	// Requested identifies the source that the download names, apart from a signature. URL is the
+	// Requested identifies the source that the download names, ignoring any signature. URL is the
 	// final URL after redirects, without query and userinfo. Both are "" if they are not known.
 	Requested, URL string
 	// Size is in bytes, or content.UnknownSize.
@@ -39,8 +39,8 @@ type Destination struct {
 	Size int64
 	// Modified is the modification time, Changed the time of the last change of any kind.
 	Modified, Changed time.Time
-	// ETag changes whenever the content does, and may change without it. Token is the token of the
-	// transfer that published the content, "" if there is none.
+	// ETag changes whenever the content changes, and may also change at other times. Token is the
+	// token of the transfer that published the content, or "".
 	ETag, Token string
 	// Checksums are the known digests of the content.
 	Checksums []content.Checksum
@@ -49,8 +49,8 @@ type Destination struct {
 // Remembered describes the last download to a destination. Its Size is the number of bytes stored.
 type Remembered struct {
 	Version
-	// Stored is the ETag of the destination after the download. Records without it have only the
-	// Token and the time at which the download Finished.
+	// Stored is the ETag of the destination after the download. Records without Stored have only
+	// Token and Finished, the time at which the download ended.
 	Stored, Token string
 	Finished      time.Time
 	// Checksums are the known digests of the content.
@@ -59,7 +59,7 @@ type Remembered struct {
 	Adopted bool
 }
 
-// Policy is what the caller accepts as current.
+// Policy specifies which destinations the caller accepts as current.
 type Policy struct {
 	// Adopt accepts a destination without a remembered download if it has the size of the source
 	// and is not older than the source.
@@ -93,9 +93,9 @@ func (v Verdict) String() string {
 	return [...]string{"unproven", "different", "unchanged", "needs source", "needs checksums"}[v]
 }
 
-// Compare reports whether the destination holds the content that the source has now. The source
-// is nil if it has not been asked, remembered is nil if no earlier download is known. Compare asks
-// for the source and for digests only when the verdict depends on them.
+// Compare reports whether the destination holds the current content of the source. Source is nil if
+// the source has not been queried, and remembered is nil if no earlier download is known. Compare
+// asks for the source and for digests only when the verdict depends on them.
 func Compare(source *Source, destination Destination, remembered *Remembered, policy Policy) Verdict {
 	switch {
 	case destination.Hidden && (remembered == nil || !policy.TrustHidden):
@@ -155,19 +155,19 @@ func compareVersions(fetched, now Version) Verdict {
 // differ reports whether two values are known and unequal.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// hasDate reports whether the date was old enough, when the content was fetched, to belong to one
-// version only.
+// hasDate reports whether the modification date identifies a single version, because it was old
+// enough when the content was fetched.
 func hasDate(v content.Validator) bool {
 	v.ETag = ""
 	return v.Strong()
 }
 
-// tagResolution is how long after a change an entity tag that counts seconds may be given to
-// another version.
+// tagResolution is how long after a change a different version may get the same entity tag, if tags
+// have a resolution of seconds.
 const tagResolution = 2 * time.Second
 
-// hasTag reports whether the entity tag belongs to one version only. Weak tags (Apache) and tags
-// that consist of date and size (nginx) do not while the date is the present.
+// hasTag reports whether the entity tag identifies a single version. Weak tags (Apache) and tags
+// built from date and size (nginx) do not if the content had only just been modified.
 func hasTag(v content.Validator) bool {
 	modified := v.Modified()
 	if v.ETag == "" || modified.IsZero() || v.Date.Sub(modified).Abs() >= tagResolution {
@@ -177,8 +177,8 @@ func hasTag(v content.Validator) bool {
 }
 
 // compareContent reports whether the destination still holds the remembered download, and whether
-// that has the declared digests. A destination that was only touched, by chmod for example, is
-// recognized by its CRC-64.
+// the download has the declared digests. A destination that was only touched, by chmod for example,
+// is recognized by its CRC-64.
 func compareContent(destination Destination, remembered *Remembered, policy Policy) Verdict {
 	if !destination.Hidden && !untouched(destination, remembered) {
 		i := slices.IndexFunc(remembered.Checksums, func(c content.Checksum) bool { return c.Algorithm == content.CRC64 })

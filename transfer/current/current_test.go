@@ -10,7 +10,7 @@ import (
 
 var fetchTime = time.Date(2026, 3, 1, 2, 30, 0, 0, time.UTC)
 
-// date returns the Last-Modified of content that had an age when it was fetched.
+// date returns the Last-Modified of content that had the given age when it was fetched.
 func date(age time.Duration) string {
 	return fetchTime.Add(-age).Format("Mon, 02 Jan 2006 15:04:05 GMT")
 }

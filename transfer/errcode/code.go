@@ -1,10 +1,10 @@
 package errcode
 
-// Code is a stable, dotted name of a failure. Codes are part of the public
-// surface: they are only ever added.
+// Code is a stable, dotted name of a failure. Codes are part of the public API, so they are never
+// changed or removed.
 type Code string
 
-// Class is what an error means for the transfer.
+// Class determines how a transfer handles an error.
 type Class int
 
 // The classes.

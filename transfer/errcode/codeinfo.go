@@ -9,23 +9,22 @@ import (
 type Info struct {
 	Code  Code
 	Class Class
-	// WebStatus is the WebErrorStatus name, when no HTTP status gives a better
-	// one.
+	// WebStatus is the WebErrorStatus name, unless an HTTP status gives a more specific name.
 	WebStatus string
 	// Exit is the exit code of a command that ends with this error.
 	Exit int
-	// HTTP is the status with which the API answers.
+	// HTTP is the status with which the API responds.
 	HTTP int
-	// Advice tells the user what to do after the operation has failed for good. It must fit every
-	// error with this code; see [Code.AdviceFor].
+	// Advice tells the user what to do after the operation has failed permanently. It must fit
+	// every error with this code; see [Code.AdviceFor].
 	Advice string
 }
 
 // Codes returns all codes, in the order of their groups.
 func Codes() []Info { return slices.Clone(codeTable[:]) }
 
-// Info returns the description of a code; for an unknown one (of a newer version) that of
-// internal.error under its own name.
+// Info returns the description of a code. For an unknown code, which may come from a newer version,
+// it returns the description of internal.error with the unknown code's name.
 func (c Code) Info() Info {
 	if i := slices.IndexFunc(codeTable[:], func(r Info) bool { return r.Code == c }); i >= 0 {
 		return codeTable[i]
@@ -35,10 +34,10 @@ func (c Code) Info() Info {
 	return info
 }
 
-// AdviceFor returns the advice to print below a message with this code, or "". Advice that fits only
-// one case belongs in the message, after a semicolon, and takes precedence. An invalid request needs
-// no advice, because its message states the rule, and the causes of a refusal by a server have
-// nothing in common.
+// AdviceFor returns the advice to print below a message with this code, or "". Advice that fits
+// only one case belongs in the message, after a semicolon, and takes precedence. An invalid request
+// needs no advice, because its message states the rule. A refusal by a server has no advice,
+// because its causes vary too much.
 func (c Code) AdviceFor(message string) string {
 	if info := c.Info(); info.Exit != exitUsage && c != Status && !HasAdvice(message) {
 		return info.Advice
@@ -58,7 +57,7 @@ func (c Code) Retryable() bool {
 	return class == Transient || class == Restart
 }
 
-// String names the class as documents do.
+// String returns the name that the documentation uses for the class.
 func (c Class) String() string {
 	switch c {
 	case Permanent:

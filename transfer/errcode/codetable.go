@@ -11,10 +11,9 @@ const (
 	exitMismatch    = 9
 )
 
-// codeTable is the one place that says what a code means. It has a row for
-// every code, in the order in which the codes are declared, and is never
-// changed. HTTP statuses of failures that only a running transfer meets are
-// those of a gateway.
+// codeTable defines the meaning of every code. Its rows are in the order in which the codes are
+// declared, and it is never modified. Failures that occur only in a running transfer have the HTTP
+// statuses of a gateway.
 var codeTable = [...]Info{
 	{URLEmpty, Refused, "BAD_REQUEST", exitUsage, 400, "Pass a URL."},
 	{URLScheme, Refused, "BAD_REQUEST", exitUsage, 400, "Start the URL with one of the schemes that the message lists."},

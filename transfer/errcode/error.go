@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// Error is a failure that users see. It names a stable code; what the code
-// means for retrying is decided in one place, [Code.Class].
+// Error is a failure that users see. It has a stable code, and [Code.Class] alone decides whether
+// that code is retried.
 type Error struct {
 	Code Code
-	// Op is the operation, Subject what it was done to (a host, a path, a
-	// field's value); neither ever holds a secret.
+	// Op is the operation, and Subject is its object, such as a host, a path or a field's value.
+	// Neither ever holds a secret.
 	Op, Subject string
 	// Field is the request field concerned, for validation errors.
 	Field string
 	// Message says what happened. Advice for this case may follow after a semicolon.
 	Message string
-	// Status is the HTTP status behind it, or 0.
+	// Status is the HTTP status that caused the error, or 0.
 	Status int
 	// RetryAfter is how long the server asked to wait, or 0.
 	RetryAfter time.Duration

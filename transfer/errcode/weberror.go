@@ -5,9 +5,9 @@ import (
 	"errors"
 )
 
-// WebErrorStatus is the failure in the words of WebErrorStatus of
-// Windows.Networking, in upper snake case: by its HTTP status if there is one,
-// then by the kind of certificate trouble, then by its code.
+// WebErrorStatus returns the name of the failure in the WebErrorStatus enumeration of
+// Windows.Networking, in upper snake case. The name is chosen by the HTTP status if there is one,
+// otherwise by the kind of certificate problem, otherwise by the code.
 func (e *Error) WebErrorStatus() string {
 	if e.Status != 0 {
 		return statusName(e.Status)
@@ -18,8 +18,8 @@ func (e *Error) WebErrorStatus() string {
 	return e.Code.Info().WebStatus
 }
 
-// statusName covers the statuses of the original's list; 429 and later ones
-// have no name there and fall under those for unlisted client and server errors.
+// statusName returns the WebErrorStatus name of an HTTP status. The enumeration has no names for
+// 429 and later statuses, which get the names for unlisted client and server errors.
 func statusName(status int) string {
 	names := map[int]string{
 		300: "MULTIPLE_CHOICES", 301: "MOVED_PERMANENTLY", 302: "FOUND", 303: "SEE_OTHER",

@@ -7,24 +7,23 @@ type Behavior string
 
 // The behaviors. Parallel is the default.
 const (
-	// Parallel: as many as Spec.Limit says.
+	// Parallel runs up to Spec.Limit members at a time.
 	Parallel Behavior = "PARALLEL"
-	// Serialized: one.
+	// Serialized runs one member at a time.
 	Serialized Behavior = "SERIALIZED"
 )
 
-// Spec is what a user asked for.
+// Spec is the user's specification of a group.
 type Spec struct {
 	Name     string
 	Behavior Behavior
 	// Limit is how many members run at a time; 0 for no limit. It is 1 when
 	// serialized.
 	Limit int
-	// StrictOrder: a member that is paused, or waits to try again, keeps its
-	// turn.
+	// StrictOrder means that a member keeps its turn while it is paused or waits for a retry.
 	StrictOrder bool
-	// Timetable is when members may run, in the local time of the node: "22:00,off 06:00,0" is at
-	// night. Empty is always. See [link.ParseTimetable].
+	// Timetable is the schedule on which members may run, in the local time of the node. For
+	// example, "22:00,off 06:00,0" means at night, and "" means always. See [link.ParseTimetable].
 	Timetable string
 	Labels    map[string]string
 }
@@ -42,14 +41,14 @@ type State struct {
 // Where is the new position of a member.
 type Where string
 
-// The places.
+// The values of Where.
 const (
 	First Where = "FIRST"
 	Last  Where = "LAST"
-	// Before and After another member.
+	// Before and After place the member next to another member.
 	Before Where = "BEFORE"
 	After  Where = "AFTER"
-	// PlayFromHere moves all preceding members behind the last one. Those that run lose their
+	// PlayFromHere moves all preceding members to the end. Running members among them lose their
 	// turns.
 	PlayFromHere Where = "PLAY_FROM_HERE"
 )

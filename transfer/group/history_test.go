@@ -14,11 +14,10 @@ import (
 	"godwit/transfer/request"
 )
 
-// A history is a text file: a line "spec …", lines "> event …", and after each
-// event the plan, indented, and the members in order: "*" after one that has a
-// turn, "~" after one that is to give it back. What a plan grants is in effect at
-// once, what it takes back when the member says so with "> gave a". To accept
-// changed output run
+// A history is a text file with one line "spec …" and lines "> event …". Each event is followed by
+// the plan, indented, and the members in order. "*" marks a member that has a turn, and "~" a
+// member that must release its turn. A grant takes effect immediately; a revocation takes effect
+// when the member confirms it with "> gave a". To accept changed output, run
 //
 //	go test ./transfer/group -run TestHistories -rewrite
 var rewrite = flag.Bool("rewrite", false, "rewrite the histories in testdata")

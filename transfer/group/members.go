@@ -13,19 +13,19 @@ import (
 // Status is the status of a member in its group.
 type Status string
 
-// The standings.
+// The statuses.
 const (
-	// Waiting: it can run.
+	// Waiting means that the member is ready to run.
 	Waiting Status = "WAITING"
-	// Delayed: it can run from Member.NotBefore on, after a failure.
+	// Delayed means that the member has had a failure and can run again at Member.NotBefore.
 	Delayed Status = "DELAYED"
 	Running Status = "RUNNING"
 	Paused  Status = "PAUSED"
-	// Idle: it was not started yet.
+	// Idle means that the member has not been started.
 	Idle Status = "IDLE"
 )
 
-// Member is a transfer in a group that has not ended.
+// Member is an unfinished transfer in a group.
 type Member struct {
 	ID       string
 	Priority request.Priority
@@ -33,7 +33,7 @@ type Member struct {
 	Status   Status
 	// NotBefore is when a delayed member can run.
 	NotBefore time.Time
-	// Turn: it has a turn, or has not confirmed yet that it gave it back.
+	// Turn means that the member has a turn, or has not yet confirmed its release.
 	Turn bool
 }
 
@@ -45,10 +45,10 @@ type entry struct {
 	losesTurn bool
 }
 
-// Members are all members of a group that have not ended. It is not safe for concurrent use.
+// Members is the set of a group's unfinished members. It is not safe for concurrent use.
 type Members struct {
 	byID map[string]*entry
-	// order has the members by rank, except the unranked ones, which sort adds to it.
+	// order has the members by rank, except for unranked members, which sort adds.
 	order    []*entry
 	unranked map[string]*entry
 	// turns has the members with a turn, delayed those with the status Delayed.
@@ -98,7 +98,8 @@ func (m *Members) Remove(id string) {
 	delete(m.delayed, id)
 }
 
-// removeFromOrder closes the gap from the front, where most members are when they end.
+// removeFromOrder closes the gap by shifting the entries before e, because most members end near
+// the front.
 func (m *Members) removeFromOrder(e *entry) {
 	if i, found := slices.BinarySearchFunc(m.order, e, byRank); found {
 		copy(m.order[1:], m.order[:i])
@@ -137,8 +138,8 @@ func (m *Members) Order(s State, limit int) []string {
 	return out
 }
 
-// NextDelay returns when the next delayed member can run, zero if there is none. Then it is time
-// for another Plan.
+// NextDelay returns when the next delayed member can run, or zero if there is none. [Plan] must be
+// called again at that time.
 func (m *Members) NextDelay(now time.Time) (next time.Time) {
 	for _, e := range m.delayed {
 		if e.NotBefore.After(now) && (next.IsZero() || e.NotBefore.Before(next)) {
@@ -148,10 +149,11 @@ func (m *Members) NextDelay(now time.Time) (next time.Time) {
 	return next
 }
 
-// maxInserted is how many new members are inserted one by one. For more, sorting is faster.
+// maxInserted is the maximum number of new members that are inserted one by one. For more, sorting
+// is faster.
 const maxInserted = 256
 
-// sort updates ranks and order. Turns and statuses do not change them.
+// sort updates the ranks and the order, which do not depend on turns and statuses.
 func (m *Members) sort(s State) {
 	if m.sorted && len(m.unranked) <= maxInserted {
 		for _, e := range m.unranked {

@@ -17,10 +17,10 @@ const maxPlaces = 50_000
 // moved between them.
 const frontGap = int64(time.Second)
 
-// ApplyMove moves a member. m must have all members of the group: the places of others are
-// dropped, since they have ended. It fails with transfer.not_found if the member is not in the
-// group, and with members.invalid if Other is not, if both are the same, or if too many were
-// moved.
+// ApplyMove moves a member. m must have all members of the group, because the places of all other
+// transfers are dropped as ended. It fails with transfer.not_found if the member is not in the
+// group. It fails with members.invalid if Other is not in the group or is the member itself, or if
+// too many members were moved.
 func ApplyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
 	moved, member := m.byID[mv.ID]
 	if !member {
@@ -80,7 +80,7 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	return slices.Insert(order, from, moved), from, from + 1, nil
 }
 
-// keepPlaces returns the places of those that are still members.
+// keepPlaces returns the places of the transfers that are still members.
 func keepPlaces(places map[string]int64, m *Members) map[string]int64 {
 	out := maps.Clone(places)
 	if out == nil {
@@ -90,8 +90,8 @@ func keepPlaces(places map[string]int64, m *Members) map[string]int64 {
 	return out
 }
 
-// arrange sets the places of order[from:to] so that their ranks match the order. Members behind
-// them are moved back if there is no gap, each directly behind the one before it.
+// arrange sets the places of order[from:to] so that their ranks match the order. If there is no
+// gap, the following members are pushed back, each to directly behind its predecessor.
 func arrange(order []*entry, from, to int, places map[string]int64) {
 	last := int64(0)
 	for i, rank := range ranksBetween(order, from, to) {
@@ -107,9 +107,10 @@ func arrange(order []*entry, from, to int, places map[string]int64) {
 	}
 }
 
-// ranksBetween returns ranks for order[from:to], which is not all of the order, between the ranks
-// of their neighbors: spread evenly, or one nanosecond apart if there is no gap. Behind the last
-// member they are one nanosecond apart too, so that members created later come after them.
+// ranksBetween returns ranks for order[from:to] that are between the ranks of its neighbors. The
+// range must not be the whole order. The ranks are spread evenly, or one nanosecond apart if there
+// is no gap. At the end of the order they are also one nanosecond apart, so that members created
+// later come after them.
 func ranksBetween(order []*entry, from, to int) []int64 {
 	n := int64(to - from)
 	var start, step int64

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Plan returns the members that get a turn now, and those that must give theirs back. It changes
-// no member: the caller sets Turn when it tells a member of its turn, and clears it when the
-// member confirms that it gave the turn back. Until then nobody else gets that turn, and the next
+// Plan returns the members that get a turn now, and the members that must release their turns. It
+// changes no member. The caller sets Turn when it notifies a member of its turn, and clears Turn
+// when the member confirms the release. Until then no other member gets that turn, and the next
 // plan revokes it again.
 func Plan(s State, m *Members, now time.Time) (grant, revoke []string) {
 	m.sort(s)
@@ -48,8 +48,8 @@ type planner struct {
 	grant []string
 }
 
-// keep lets members keep their turns, the first ones if the limit was lowered. Those with
-// losesTurn compete for a turn again.
+// keep lets members keep their turns; if the limit was lowered, only the first members do. Members
+// with losesTurn compete for a turn again.
 func (p *planner) keep(holders []*entry) {
 	for _, e := range holders {
 		if p.free > 0 && !e.losesTurn && (p.runnable(e) || p.holdsPlace(e)) {
@@ -69,7 +69,7 @@ func (p *planner) fill(order []*entry) {
 		case p.kept[e], !p.runnable(e) && !p.holdsPlace(e):
 			continue
 		case e.Turn:
-			// It could have lost its turn, but there is one left for it.
+			// The member was due to lose its turn, but a turn is still free for it.
 			e.losesTurn, p.kept[e] = false, true
 		case p.runnable(e):
 			p.grant = append(p.grant, e.ID)
@@ -82,7 +82,7 @@ func (p *planner) runnable(e *entry) bool {
 	return e.Status == Waiting || e.Status == Running || e.Status == Delayed && !e.NotBefore.After(p.now)
 }
 
-// holdsPlace reports whether no other member may overtake this one although it does not run.
+// holdsPlace reports whether e blocks the members behind it even though it is not running.
 func (p *planner) holdsPlace(e *entry) bool {
 	return p.spec.StrictOrder && (e.Status == Paused || e.Status == Delayed)
 }

@@ -124,7 +124,7 @@ func (q *randomGroup) plan() {
 	}
 }
 
-// checkStrict fails if a member overtakes one that holds its place.
+// checkStrict fails if a member overtakes a member that holds its place.
 func (q *randomGroup) checkStrict(grant, revoke []string, limit int) {
 	taken := len(q.members.turns) - len(revoke)
 	for _, id := range q.members.Order(q.state, q.members.Len()) {

@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/link"
 )
 
-// checkTimetable refuses timetables with rates: a group has only times when members run.
+// checkTimetable refuses schedules with rates, because a group's schedule only specifies when
+// members run.
 func checkTimetable(text string) *errcode.Error {
 	if text == "" {
 		return nil

@@ -18,7 +18,8 @@ const (
 type Budget struct {
 	Bytes  int64
 	Period Period
-	// FirstDay is the day on which a month's period begins, or the last day of shorter months.
+	// FirstDay is the day of the month on which a monthly period begins. In a month without that
+	// day, the period begins on the last day.
 	FirstDay int
 	// Reserve is the percentage that only transfers with the cost policy ALWAYS may use.
 	Reserve int
@@ -30,7 +31,7 @@ func (b Budget) Limited() bool { return b.Bytes > 0 }
 // unreserved returns how many bytes transfers of all cost policies may use.
 func (b Budget) unreserved() int64 { return b.Bytes - b.Bytes/100*int64(b.Reserve) }
 
-// Bounds returns the start and the end of the period that now is in, in now's location.
+// Bounds returns the start and the end of the period that contains now, in now's location.
 func (b Budget) Bounds(now time.Time) (start, end time.Time) {
 	year, month, day := now.Date()
 	if b.Period == Day {
@@ -49,8 +50,8 @@ func (b Budget) periodStart(now time.Time, month time.Month) time.Time {
 	return clockTime(now.Location(), first.Year(), first.Month(), day, 0)
 }
 
-// Usage has the bytes used in the last periods, the latest added first. Periods are found by their
-// start, so that the right one is used after the clock was set forward and back.
+// Usage has the bytes used in recent periods, the most recently added first. Periods are identified
+// by their start, so that the right period is used after the clock is set forward and back.
 type Usage []PeriodUsage
 
 // PeriodUsage is the number of bytes used in one period.

@@ -2,8 +2,8 @@ package link
 
 import "time"
 
-// clockTime returns the first time at which clocks in a location show the minute of a day. If
-// daylight saving time skips that minute, it returns the time of the change.
+// clockTime returns the first time at which clocks in a location show the given minute of the given
+// day. If daylight saving time skips that minute, it returns the time of the change.
 func clockTime(place *time.Location, year int, month time.Month, day, minute int) time.Time {
 	const aDay = 24 * time.Hour
 	shown := time.Date(year, month, day, 0, minute, 0, 0, time.UTC)

@@ -1,3 +1,3 @@
-// Package link decides when transfers may use a network link, and how fast: by timetable, cost
-// and budget. It is pure, as package transfer is: the time and the used bytes are inputs.
+// Package link decides from schedule, cost and budget when transfers may use a network link, and
+// how fast. Like package transfer, it is pure: the time and the used bytes are inputs.
 package link

@@ -16,8 +16,8 @@ type Class string
 const (
 	// Free links have no restrictions.
 	Free Class = "free"
-	// Metered links refuse transfers with the cost policy UNRESTRICTED_ONLY, and delay others that
-	// are ahead of the budget.
+	// Metered links refuse transfers with the cost policy UNRESTRICTED_ONLY, and delay other
+	// transfers while usage is ahead of the budget.
 	Metered Class = "metered"
 	// Expensive links are for transfers with the cost policy ALWAYS.
 	Expensive Class = "expensive"
@@ -27,7 +27,7 @@ const (
 type Link struct {
 	// Name is empty for the limits of the node itself.
 	Name string
-	// Rates are never exceeded, whatever the timetable says.
+	// Rates are never exceeded, regardless of the schedule.
 	Rates     Rates
 	Timetable Timetable
 	// Location is the time zone of timetable and budget.
@@ -36,8 +36,8 @@ type Link struct {
 	Budget   Budget
 	// Price is per GB (10⁹ bytes), only for display.
 	Price float64
-	// Hosts are reached over this link: names, or *.example.com for all subdomains. A link without
-	// hosts is for all that no other link names.
+	// Hosts lists the hosts that are reached over this link, as names or as *.example.com for all
+	// subdomains. A link without hosts applies to all hosts that no other link names.
 	Hosts []string
 }
 
@@ -63,7 +63,7 @@ type Query struct {
 type Decision struct {
 	// Pause is the reason to wait, "" if the transfer may run.
 	Pause transfer.PauseReason
-	// Until is when the transfer may continue, zero if that does not depend on time. Message
+	// Until is when the transfer may resume, or zero if that does not depend on time. Message
 	// explains the decision.
 	Until   time.Time
 	Message string

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// The rate limit of a single transfer is a number or a schedule, whose times are those of the node.
+// The rate limit of a single transfer is a number, or a schedule in the local time of the node.
 
 // CheckSchedule checks the rate schedule of a transfer, which may be "".
 func CheckSchedule(schedule string) *errcode.Error {
@@ -47,8 +47,9 @@ func scheduleOf(spec *request.Spec) Timetable {
 	return table
 }
 
-// OwnRate returns the rate limit of a transfer at a time in bytes per second, 0 for none. While its
-// schedule stops the transfer, the earlier limit holds for the bytes in flight: see [DecideOwn].
+// OwnRate returns the rate limit of a transfer at now, in bytes per second; 0 means no limit. While
+// the schedule stops the transfer, the previous limit applies to the bytes in flight; see
+// [DecideOwn].
 func OwnRate(spec *request.Spec, now time.Time) int64 {
 	if spec.RateSchedule == "" {
 		return spec.RateLimit

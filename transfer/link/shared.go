@@ -8,12 +8,12 @@ import (
 // Shared is the state of a link that all nodes share.
 type Shared struct {
 	Usage Usage
-	// Openings are the latest ones, newest first.
+	// Openings are the most recent openings, newest first.
 	Openings []Opening
 }
 
-// Opening is a period in which a user has opened a link: only its rates and its budget apply, not
-// its timetable or cost policies.
+// Opening is a period for which a user has opened a link. During an opening, the link's rates and
+// budget apply, but its schedule and cost policies do not.
 type Opening struct {
 	At, Until time.Time
 	By        string

@@ -215,7 +215,7 @@ func (t Timetable) Next(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// HasNoRates reports whether the timetable has only stops and times without a limit.
+// HasNoRates reports whether every rate in the schedule is either 0 or unlimited.
 func (t Timetable) HasNoRates() bool {
 	return !slices.ContainsFunc(t.changes, func(c weeklyChange) bool { return c.rates != Rates{} && c.rates != Rates{Unlimited, Unlimited} })
 }

@@ -10,11 +10,11 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// nameLetters are letters of a file's name that would end the path of a web address.
+// nameLetters escapes the characters of a file name that would end the path of a web URL.
 var nameLetters = strings.NewReplacer("?", "%3F", "#", "%23")
 
-// pathOnServer escapes what belongs to a name, and takes away the type of transfer that
-// RFC 1738 allows for FTP.
+// pathOnServer escapes the special characters of file names, and removes the transfer type that RFC
+// 1738 allows in FTP URLs.
 func pathOnServer(scheme Scheme, path string) string {
 	if scheme.typeCode {
 		for strings.HasSuffix(path, ";type=i") {
@@ -40,7 +40,7 @@ func NormalizeRemote(raw, field string) (string, *errcode.Error) {
 	return canonical, err
 }
 
-// normalizeFile is NormalizeRemote for a file server alone, folders included.
+// normalizeFile is like NormalizeRemote, but accepts only file servers, and also accepts folders.
 func normalizeFile(raw, field string) (string, *errcode.Error) {
 	if SchemeOf(raw).Hub {
 		p, err := ParseRepoPath(raw, field)

@@ -17,8 +17,7 @@ const (
 	maxLabel = 63
 )
 
-// normalizeAuthority returns host, or host:port when the port is not the
-// scheme's own.
+// normalizeAuthority returns host, or host:port if the port is not the scheme's default.
 func normalizeAuthority(scheme, authority, field string) (string, *errcode.Error) {
 	host, port, ok := splitPort(authority)
 	if !ok {
@@ -63,8 +62,8 @@ func portNumber(s string) (int, bool) {
 	return int(n), err == nil && n > 0
 }
 
-// normalizeHost returns the one form of a name or an address that everything
-// else, the check of where connections may go included, works on.
+// normalizeHost returns the canonical form of a name or an address. All other code, including the
+// egress check, works on this form.
 func normalizeHost(host, field string) (string, *errcode.Error) {
 	bad := func(why string) (string, *errcode.Error) {
 		return "", errcode.Invalid(errcode.URLHost, field, "the URL's host %s", why)
@@ -93,9 +92,9 @@ func normalizeHost(host, field string) (string, *errcode.Error) {
 	return addr.String(), nil
 }
 
-// mapName maps a name to lower-case ASCII without the root's dot. Full-width
-// and other compatible forms become what they look like (UTS 46), so that they
-// cannot hide an address.
+// mapName maps a name to lower-case ASCII without a trailing dot. Full-width and other
+// compatibility characters are mapped to their plain equivalents (UTS 46), so that they cannot hide
+// an address.
 func mapName(host string) (string, bool) {
 	if !isASCII(host) || strings.Contains(strings.ToLower(host), "xn--") {
 		mapped, err := lookupProfile().ToASCII(host)
@@ -116,14 +115,13 @@ func mapName(host string) (string, bool) {
 	return host, true
 }
 
-// lookupProfile is idna.Lookup, but strict: nothing is let through that DNS
-// would not find.
+// lookupProfile is a strict idna.Lookup that rejects every name that DNS could not resolve.
 func lookupProfile() *idna.Profile {
 	return idna.New(idna.MapForLookup(), idna.Transitional(false), idna.BidiRule(),
 		idna.CheckJoiners(true), idna.StrictDomainName(true))
 }
 
-// validLabel takes underscores, which RFC 1123 does not and private names have.
+// validLabel accepts underscores, which RFC 1123 forbids but private names use.
 func validLabel(label string) bool {
 	if label == "" || len(label) > maxLabel || label[0] == '-' || label[len(label)-1] == '-' {
 		return false
@@ -137,8 +135,8 @@ func isASCII(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r >= 0x80 })
 }
 
-// endsInNumber reports whether resolvers may take a name for an IPv4 address
-// (WHATWG URL, "ends in a number checker").
+// endsInNumber reports whether resolvers may interpret a name as an IPv4 address (WHATWG URL, "ends
+// in a number checker").
 func endsInNumber(host string) bool {
 	last := host[strings.LastIndexByte(host, '.')+1:]
 	if strings.Trim(last, "0123456789") == "" {
@@ -148,10 +146,10 @@ func endsInNumber(host string) bool {
 	return ok
 }
 
-// parseIPv4 reads all the ways in which C libraries write IPv4 addresses: one
-// to four numbers, decimal, octal or hexadecimal, the last one filling the
-// rest (WHATWG URL, "IPv4 parser"). One resolver takes 0177.1 for 127.0.0.1
-// and another asks DNS for it: after this there is only one meaning.
+// parseIPv4 parses all forms of IPv4 addresses that C libraries accept: one to four decimal, octal
+// or hexadecimal numbers, of which the last fills the remaining bytes (WHATWG URL, "IPv4 parser").
+// This removes an ambiguity: one resolver reads 0177.1 as 127.0.0.1, while another looks it up in
+// DNS.
 func parseIPv4(host string) (netip.Addr, bool) {
 	parts := strings.Split(host, ".")
 	if len(parts) > 4 {
@@ -172,7 +170,7 @@ func parseIPv4(host string) (netip.Addr, bool) {
 	return netip.AddrFrom4([4]byte{byte(sum >> 24), byte(sum >> 16), byte(sum >> 8), byte(sum)}), true
 }
 
-// ipv4Number reads one number. One that is too large is a number all the same.
+// ipv4Number parses one number. A value that is too large still counts as a number.
 func ipv4Number(s string) (uint64, bool) {
 	base := 10
 	switch {

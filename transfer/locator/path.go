@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Bounds of a file path: PATH_MAX and NAME_MAX of Linux in bytes, and a depth
-// that no tool chokes on.
+// Limits of a file path: Linux's PATH_MAX and NAME_MAX in bytes, and a depth that all tools can
+// handle.
 const (
 	maxPath  = 4096
 	maxName  = 255
@@ -19,8 +19,8 @@ const (
 )
 
 // cleanPath returns an absolute path without empty and "." components; the path of a folder keeps
-// its final slash. Paths that climb, relative paths and those of other systems are path.escape; names
-// that no file can have are path.invalid.
+// its final slash. Paths with "..", relative paths and paths of other operating systems fail with
+// path.escape. Names that no file can have fail with path.invalid.
 func cleanPath(raw, field string) (string, *errcode.Error) {
 	if !strings.HasPrefix(raw, "/") {
 		return "", errcode.Invalid(errcode.PathEscape, field, "a path must be absolute: file:///absolute/path")

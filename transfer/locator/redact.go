@@ -9,9 +9,9 @@ import (
 // redacted replaces removed parts.
 const redacted = "REDACTED"
 
-// RedactURL returns a URL that may be shown: without userinfo, query and
-// fragment, and without characters that a terminal would act on. It takes any
-// string; of one that is not clearly a URL little remains.
+// RedactURL returns a URL that is safe to display, without userinfo, query, fragment and characters
+// that a terminal would interpret. It accepts any string, but removes most of a string that is not
+// clearly a URL.
 func RedactURL(raw string) string {
 	scheme, rest, found := strings.Cut(raw, "://")
 	if !found || !chars.Only(scheme, "+.-") {
@@ -24,8 +24,8 @@ func RedactURL(raw string) string {
 	if i := strings.LastIndexByte(authority, '@'); i >= 0 {
 		authority = authority[i+1:]
 	}
-	// A password may hold the characters that end an authority. What is left of
-	// it then has no port that could be one.
+	// A password may contain the characters that end an authority. The truncated authority then has
+	// no valid port.
 	host, port, ok := splitPort(authority)
 	if _, number := portNumber(port); !ok || host == "" || port != "" && !number {
 		return scheme + "://" + redacted

@@ -38,9 +38,9 @@ func RemoteName(rawURL string) string {
 	return SafeName(segment)
 }
 
-// SafeName converts a name from outside to one that a file can have: one component of at most 255
-// bytes, never hidden. Everything before a separator is removed, as are leading dots. Bytes that are
-// not UTF-8 are percent-encoded.
+// SafeName converts an untrusted name to a valid file name: one component of at most 255 bytes,
+// never hidden. Everything before a separator is removed, as are leading dots. Bytes that are not
+// UTF-8 are percent-encoded.
 func SafeName(name string) string {
 	name = chars.EscapeInvalid(name)
 	name = name[strings.LastIndexFunc(name, separator)+1:]
@@ -58,8 +58,8 @@ func SafeName(name string) string {
 	return name
 }
 
-// SafePath makes a name with folders that comes from a document safe, so that it stays below a
-// folder. A name that is empty or ends in a slash gets the [RemoteName] of a URL.
+// SafePath sanitizes a path that comes from a document, so that the path stays below its folder. A
+// path that is empty or ends in a slash gets the [RemoteName] of rawURL.
 func SafePath(name, rawURL string) string {
 	var path []string
 	for part := range strings.SplitSeq(name, "/") {
@@ -73,11 +73,11 @@ func SafePath(name, rawURL string) string {
 	return strings.Join(path, "/")
 }
 
-// maxExtension is the longest end of a name, in bytes, that counts as its
-// extension; ".tar.gz" is one.
+// maxExtension is the maximum length in bytes of a suffix that counts as an extension, such as
+// ".tar.gz".
 const maxExtension = 20
 
-// shorten cuts a long name before its extension, which says what the file is.
+// shorten truncates a long name but keeps its extension, which indicates the type of the file.
 func shorten(name string) string {
 	if len(name) <= maxName {
 		return name
@@ -93,8 +93,8 @@ func shorten(name string) string {
 	return chars.Cut(name, maxName-len(tail[dot:])) + tail[dot:]
 }
 
-// programs are extensions of what makes a file rather than names it, generic are
-// names that say nothing.
+// programs are the extensions of server programs, which generate a file rather than name it.
+// generic are names that do not identify a file.
 var (
 	programs = []string{"php", "php3", "php5", "asp", "aspx", "ashx", "jsp", "cgi", "pl", "py", "do", "action", "dll", "cfm", "axd"}
 	generic  = []string{"download", "downloads", "get", "getfile", "get-file", "file", "files", "dl", "fetch", "export", "attachment", "content", "raw", "view", "open", "uc"}

@@ -63,7 +63,8 @@ func ParseRepoPath(raw, field string) (RepoPath, *errcode.Error) {
 	return p, nil
 }
 
-// plainElements reports whether a path, which may be empty or end in a slash, stays below its start.
+// plainElements reports whether a path, which may be empty or end in a slash, stays below the
+// folder that it is relative to.
 func plainElements(path string) bool {
 	return path == "" || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(path, "/"), "/"), func(name string) bool {
 		return name == "" || name == "." || name == ".."

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// schemes is the table of all schemes. No other code compares the scheme of a place: it asks
-// [SchemeOf] what the place can do.
+// schemes is the table of all schemes. Other code never compares schemes; it asks [SchemeOf] for a
+// capability instead.
 var schemes = []Scheme{
 	{Name: "file", Kind: Local, Writes: InParts, Lists: true, Removes: true},
 	{Name: "s3", Kind: Bucket, Writes: InParts, Lists: true, Removes: true},
@@ -23,8 +23,8 @@ var schemes = []Scheme{
 // aliases are other spellings of schemes. An alias without a port means the PlainPort.
 var aliases = map[string]string{"ftpes": "ftps"}
 
-// Scheme says how the URLs of a scheme are parsed and what their places can do. The zero Scheme is
-// that of an unknown scheme, and can do nothing.
+// Scheme describes how the URLs of a scheme are parsed and what their places can do. The zero
+// Scheme represents an unknown scheme and has no capabilities.
 type Scheme struct {
 	// Name is in lower case, without "://".
 	Name string
@@ -40,14 +40,15 @@ type Scheme struct {
 	TLS bool
 	// SSH means that host keys and the user's SSH keys apply, and that /~/ is the home folder.
 	SSH bool
-	// Hub means that URLs name a repository, as [RepoPath] says, on the server that the settings name.
-	// The hub has a hash of every file, which is checked even if that slows a transfer down.
+	// Hub means that URLs name a repository (see [RepoPath]) on the server that the settings
+	// specify. The hub has a hash of every file, which is checked even if that slows a transfer
+	// down.
 	Hub bool
-	// Proxy is the setting that applies unless there is a proxy for everything.
+	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
 	Proxy Proxy
-	// Connections is the automatic limit for connections to one file where they are expensive: a login
-	// to SSH takes long, and FTP servers allow few connections per client and lose data in flight when
-	// a range ends early. 0 means no such limit.
+	// Connections is the automatic limit for connections to one file; 0 means no such limit. It is
+	// set where connections are expensive. An SSH login is slow, and FTP servers allow few
+	// connections per client and lose data in flight when a range ends early.
 	Connections int
 
 	Writes WriteMode
@@ -85,9 +86,9 @@ type WriteMode int
 const (
 	// ReadOnly places cannot be destinations.
 	ReadOnly WriteMode = iota
-	// InParts is for places that take parts in any order.
+	// InParts is for places that accept parts in any order.
 	InParts
-	// AsStream is for places that take bytes in order, from the offset that the server reports.
+	// AsStream is for places that accept bytes in order, from the offset that the server reports.
 	AsStream
 )
 
@@ -148,23 +149,24 @@ func (s Scheme) HasHost() bool { return s.Kind == Web || s.Kind == FileServer }
 // IsRemote reports whether places are on other machines: on a server or in an object store.
 func (s Scheme) IsRemote() bool { return s.Known() && !s.IsLocal() }
 
-// TakesHTTPOptions reports whether the user shapes the requests: with a query, a method, a body, a
-// form or an upload protocol. The server decides what they mean, and may respond with a web page.
+// TakesHTTPOptions reports whether the user can customize requests with a query, a method, a body,
+// a form or an upload protocol. The server decides what these mean, and may respond with a web
+// page.
 func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
 
-// ServesFiles reports whether places are files on a server: a URL is nothing but a name, and godwit
+// ServesFiles reports whether places are files on a server. A URL is then only a name, and godwit
 // decides whether an existing file is replaced.
 func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
 
 // OverHTTP reports whether servers are reached with HTTP requests.
 func (s Scheme) OverHTTP() bool { return s.Over != "" }
 
-// ReadsUnchecked reports whether a server sends content without saying which version it is, so that
+// ReadsUnchecked reports whether a server sends content without identifying its version, so that
 // size and time must be compared before and after reading.
 func (s Scheme) ReadsUnchecked() bool { return s.HasHost() && !s.OverHTTP() }
 
-// IsRedirectTarget reports whether a web server may redirect a download to this scheme: to a web or an
-// FTP server, but never to where the user's keys apply.
+// IsRedirectTarget reports whether a web server may redirect a download to this scheme. Web and FTP
+// servers are allowed; schemes that use the user's keys are not.
 func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUnchecked() && !s.SSH }
 
 // UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
@@ -175,7 +177,8 @@ func Where(has func(Scheme) bool) func(url string) bool {
 	return func(url string) bool { return has(SchemeOf(url)) }
 }
 
-// Prefixes lists the schemes that have a capability for a message: "http://, https:// or sftp://".
+// Prefixes formats the schemes that have a capability, for use in a message: "http://, https:// or
+// sftp://".
 func Prefixes(has func(Scheme) bool) string {
 	var names []string
 	for _, s := range schemes {

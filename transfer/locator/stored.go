@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The beginnings of URLs that are made from the names within a store.
+// The prefixes that turn a name within a store into a URL.
 const (
 	fileScheme = "file://"
 	s3Scheme   = "s3://"
@@ -20,7 +20,7 @@ const (
 // MaxKey is the longest object key in bytes.
 const MaxKey = 1024
 
-// ReservedPrefix is where records lie in a bucket unless configured otherwise.
+// ReservedPrefix is the default prefix of the records in a bucket.
 const ReservedPrefix = "_godwit/"
 
 // FileURL returns the URL of an absolute path.
@@ -34,7 +34,7 @@ func FilePath(url string) (string, bool) {
 	return NameInStore(url), true
 }
 
-// NameInStore returns the name within its store of what a URL names: the path of a local file, or
+// NameInStore returns the name that a URL has within its store: the path of a local file, or
 // "bucket/key".
 func NameInStore(url string) string {
 	scheme, name, _ := strings.Cut(url, "://")
@@ -44,8 +44,8 @@ func NameInStore(url string) string {
 	return name
 }
 
-// escapeLocal escapes only the percent signs that would be taken for escapes, so that the URL of
-// nearly every file is its path, and decoding the URL returns the path.
+// escapeLocal escapes only the percent signs that would be mistaken for escapes. The URL of nearly
+// every file is therefore its path, and decoding the URL always returns the path.
 func escapeLocal(path string) string {
 	if !strings.Contains(path, "%") {
 		return path
@@ -62,8 +62,9 @@ func escapeLocal(path string) string {
 // isEscape reports whether a text begins with a percent escape.
 func isEscape(s string) bool { return len(s) >= 3 && s[0] == '%' && isHex(s[1]) && isHex(s[2]) }
 
-// Literal returns a file:// URL without escapes, and any other URL unchanged. Records have this form,
-// as in the versions that did not decode such URLs. The result must not be parsed again.
+// Literal returns a file:// URL without escapes, and any other URL unchanged. Records use this form
+// for compatibility with versions that did not decode such URLs. The result must not be parsed
+// again.
 func Literal(url string) string {
 	if path, isFile := FilePath(url); isFile && strings.Contains(url, "%") {
 		return fileScheme + path
@@ -113,8 +114,8 @@ func keyLength(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Key, field, "an object key is 1 to %d bytes", MaxKey)
 }
 
-// parseLocal parses what follows file://. The path is percent-decoded; a percent sign that is no
-// escape stays, and "?" and "#" belong to the name.
+// parseLocal parses the text after file://. The path is percent-decoded. A percent sign that does
+// not start an escape is kept, and "?" and "#" belong to the name.
 func parseLocal(scheme Scheme, rest, field string) (Location, *errcode.Error) {
 	decoded := DecodeEscapes(rest)
 	path, err := cleanPath(decoded, field)
@@ -159,8 +160,8 @@ func validBucket(b string) bool {
 	return err != nil
 }
 
-// KeyUnder reports whether a key lies under a prefix, or might for a store or a proxy that decodes
-// escapes, takes backslashes for slashes, cleans paths or ignores case.
+// KeyUnder reports whether a key is under a prefix, or could be in a store or proxy that decodes
+// escapes, treats backslashes as slashes, cleans paths or ignores case.
 func KeyUnder(key, prefix string) bool {
 	prefix = strings.ToLower(strings.Trim(prefix, "/"))
 	if prefix == "" {

@@ -190,7 +190,7 @@ func TestRemoteName(t *testing.T) {
 	}
 }
 
-// Whatever a URL is, its name is one component, and acceptable as a destination.
+// For any URL, the name is a single component that is acceptable as a destination.
 func FuzzRemoteName(f *testing.F) {
 	for _, s := range []string{"b.iso", "..%2f..%2fx", ".bashrc", "CON", "a:b", "%ff", "a%5Cb", "nul.", "%2e%2e", " ", "%F0%9F%98%80", "COM1 .x"} {
 		f.Add(s)

@@ -11,14 +11,12 @@ import (
 // maxURL is the longest URL in bytes.
 const maxURL = 8 << 10
 
-// NormalizeURL returns the canonical form of an http or https URL. Scheme and
-// host become lower-case, names outside ASCII punycode and addresses plain, the
-// scheme's own port and the fragment go away, an empty path becomes "/". Path
-// and query stay byte for byte: two URLs that differ there are two URLs. Field
-// is named in errors, which never repeat the URL.
+// NormalizeURL returns the canonical form of an http or https URL. It lower-cases the scheme and
+// host, converts non-ASCII names to punycode and addresses to their plain form, removes the default
+// port and the fragment, and replaces an empty path with "/". The path and query are kept byte for
+// byte, so URLs that differ in them stay different. Errors name the field and never repeat the URL.
 //
-// It fails with url.empty, url.too_long, url.invalid, url.scheme, url.userinfo
-// or url.host.
+// It fails with url.empty, url.too_long, url.invalid, url.scheme, url.userinfo or url.host.
 func NormalizeURL(raw, field string) (string, *errcode.Error) {
 	return normalizeURL(raw, field, Scheme.TakesHTTPOptions)
 }
@@ -62,8 +60,8 @@ func normalizeURL(raw, field string, allowed func(Scheme) bool) (string, *errcod
 	return canonical, nil
 }
 
-// checkURLBytes refuses what no part of a URL may hold. A backslash is a slash
-// to some parsers and not to others, which is how hosts are smuggled.
+// checkURLBytes refuses bytes that no part of a URL may contain. Only some parsers treat a
+// backslash as a slash, which can be used to smuggle a host.
 func checkURLBytes(raw, field string) *errcode.Error {
 	switch {
 	case !utf8.ValidString(raw):
@@ -78,7 +76,7 @@ func checkURLBytes(raw, field string) *errcode.Error {
 	return nil
 }
 
-// cutScheme splits off "http://" or another scheme that is allowed. Nothing is guessed.
+// cutScheme splits off "http://" or another allowed scheme. It never guesses a missing scheme.
 func cutScheme(raw, field string, allowed func(Scheme) bool) (scheme, rest string, err *errcode.Error) {
 	name, rest, found := strings.Cut(raw, ":")
 	scheme = strings.ToLower(name)
@@ -91,7 +89,7 @@ func cutScheme(raw, field string, allowed func(Scheme) bool) (scheme, rest strin
 	return scheme, rest[2:], nil
 }
 
-// cutAuthority splits what follows the two slashes.
+// cutAuthority splits the text after "//" into the authority and the rest.
 func cutAuthority(rest string) (authority, target string) {
 	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
 		return rest[:i], rest[i:]

@@ -7,8 +7,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// NormalizeTarget returns the canonical URL of a file or folder on a server that content is sent to.
-// It refuses a fragment, which may be the rest of the name: without it another file would be replaced.
+// NormalizeTarget returns the canonical URL of a file or folder on a server that receives content.
+// It refuses a fragment, which may be the rest of the name: dropping it would replace a different
+// file.
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
 	streams := func(s Scheme) bool { return s.Writes == AsStream }
 	switch scheme := SchemeOf(raw); {
@@ -20,7 +21,7 @@ func NormalizeTarget(raw, field string) (string, *errcode.Error) {
 	return NormalizeWebTarget(raw, field)
 }
 
-// NormalizeWebTarget is [NormalizeTarget] for http and https URLs alone.
+// NormalizeWebTarget is like [NormalizeTarget], but accepts only http and https URLs.
 func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 	canonical, err := NormalizeURL(raw, field)
 	if err == nil {
@@ -32,7 +33,7 @@ func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 	return canonical, nil
 }
 
-// restOfName is a query that is none, but the end of the name of a file.
+// restOfName matches an apparent query that is really the end of a file name.
 var restOfName = regexp.MustCompile(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
 
 // CheckTarget refuses a URL in which the name of a target would be cut short.
@@ -51,8 +52,8 @@ func CheckTarget(url, field string) *errcode.Error {
 }
 
 // NormalizeReplacement returns the canonical form of a URL that replaces the source or the
-// destination of a transfer. The URL of a web server keeps its fragment, which only a destination must
-// not have: see [CheckTarget].
+// destination of a transfer. The URL of a web server keeps its fragment, so that [CheckTarget] can
+// refuse a fragment in a destination.
 func NormalizeReplacement(raw, field string) (string, *errcode.Error) {
 	l, err := Parse(raw, field)
 	if _, fragment, found := strings.Cut(raw, "#"); found && l.Scheme.TakesHTTPOptions() {

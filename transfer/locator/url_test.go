@@ -140,8 +140,8 @@ func FuzzNormalizeURL(f *testing.F) {
 	})
 }
 
-// checkAgainstNetURL holds the canonical form against the parser that will
-// read it when the request is made: both must see the same host.
+// checkAgainstNetURL checks that net/url, which parses the URL when the request is made, sees the
+// same host in the canonical form.
 func checkAgainstNetURL(t *testing.T, canonical string) {
 	t.Helper()
 	u, err := url.Parse(canonical)
@@ -189,7 +189,7 @@ func FuzzRedactURL(f *testing.F) {
 	f.Add("http", "a@b", "CANARY/", "h:80", "")
 	f.Add("s3", "", "CANARY?", "[::1]", "?x")
 	f.Fuzz(func(t *testing.T, scheme, user, password, host, rest string) {
-		// A canary that nothing but the password can have put there.
+		// The canary can only come from the password.
 		const canary = "CANARY"
 		if strings.Contains(scheme+user+host+rest, canary) || !chars.Only(host, ".") || scheme == "file" || scheme != "http" && scheme != "https" {
 			return

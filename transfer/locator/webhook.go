@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// RedactWebhook is [RedactURL] for the URL of a webhook, which also masks the segments of the path
-// that may be a secret: for Slack, Discord, Teams and many others the path is all that a caller
-// needs.
+// RedactWebhook is like [RedactURL], but also masks path segments that may be secret. For the
+// webhooks of Slack, Discord, Teams and many others, the path is the only credential.
 func RedactWebhook(raw string) string {
 	shown := RedactURL(raw)
 	origin := OriginOf(shown)
@@ -44,8 +43,8 @@ var (
 	camelWord = regexp.MustCompile(`\p{Lu}?\p{Ll}+`)
 )
 
-// LooksSecret reports whether a segment of a path may be a token or a random id. Only what is very
-// short, or consists of words and small numbers, is taken for harmless.
+// LooksSecret reports whether a segment of a path may be a token or a random id. A segment counts
+// as harmless only if it is very short or consists of words and small numbers.
 func LooksSecret(segment string) bool {
 	if plain, err := url.PathUnescape(segment); err == nil {
 		segment = plain

@@ -1,8 +1,9 @@
-// Package namespace says to which team a record belongs, and what the work of that team may use.
+// Package namespace determines which team a record belongs to, and which resources the work of that
+// team may use.
 //
-// Inside a node, the id or name of a record is qualified: it carries its namespace. Store keys, shards
-// and maps therefore keep namespaces apart without knowing about them. The API qualifies the ids that
-// it receives and shows plain ids. In the namespace [Default], both forms are the same.
+// Inside a node, the id or name of a record is qualified: it carries its namespace. Store keys,
+// shards and maps therefore keep namespaces apart without knowing about them. The API qualifies the
+// ids that it receives and shows plain ids. In the namespace [Default], both forms are the same.
 package namespace
 
 import (
@@ -12,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Default is the namespace that always exists, and that of all records of earlier versions.
+// Default is the namespace that always exists. All records of earlier versions belong to it.
 const Default = "default"
 
 // maxName is the longest name in bytes.
@@ -35,7 +36,7 @@ func CheckName(name string) *errcode.Error {
 }
 
 // Qualify returns the qualified form of a plain id in the namespace ns, which is a valid name or ""
-// for [Default]. The empty id stays empty. The result belongs to ns whatever id is, so an id from a
+// for [Default]. The empty id stays empty. For any id the result belongs to ns, so an id from a
 // caller cannot name a record of another namespace.
 func Qualify(ns, id string) string {
 	if ns == "" {
@@ -69,7 +70,7 @@ func Plain(qualified string) string {
 	return id
 }
 
-// Derive returns the id that derive makes of a plain id, in the namespace of the qualified id.
+// Derive applies derive to the plain form of an id, and returns the result in the id's namespace.
 func Derive(qualified string, derive func(plain string) string) string {
 	ns, id := Split(qualified)
 	return Qualify(ns, derive(id))

@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// Settings say what the work of a namespace may use. Their slices are never modified.
+// Settings specify the resources that the work of a namespace may use. Their slices are never
+// modified.
 type Settings struct {
 	Name string
-	// Roots are the absolute paths of the folders with the namespace's files. They lie within the
-	// roots of the node. [Default] has none of its own: it uses the node's roots, except for the
-	// roots of other namespaces.
+	// Roots are the absolute paths of the folders with the namespace's files. They are inside the
+	// roots of the node. [Default] has no roots of its own: it uses the node's roots, except for
+	// the roots of other namespaces.
 	Roots []string
 	// EgressAllow are the networks that the namespace may connect to besides public addresses.
 	// [Default] has none of its own: it uses those of the node.

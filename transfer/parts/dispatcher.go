@@ -8,19 +8,21 @@ import (
 	"godwit/transfer/content"
 )
 
-// Dispatcher assigns parts to connections. A connection gets a run of parts without gaps, so that
-// one request fetches them all: the longest free run or, if there is none, half of the longest
-// rest of another connection. So a slow connection delays nothing, and requests stay few and long.
+// Dispatcher assigns parts to connections. A connection gets a run of consecutive parts, so that
+// one request fetches them all. It gets the longest free run or, if there is none, half of the
+// longest remaining run of another connection. A slow connection therefore delays nothing, and
+// requests stay few and long.
 //
 // Every part belongs to at most one worker at a time, and is not assigned again after Advance has
-// finished it. A Dispatcher is not safe for concurrent use; workers are any distinct numbers.
+// finished it. Workers are identified by any distinct numbers. A Dispatcher is not safe for
+// concurrent use.
 type Dispatcher struct {
 	inOrder bool
 	// endless: the size is not known, so there is one run without an end.
 	endless bool
 	// free are the missing parts without a worker: ascending, disjoint and never adjacent.
 	free []run
-	// taken has the rest of each worker's run; first is in progress.
+	// taken has the remainder of each worker's run; its first part is in progress.
 	taken map[int]run
 }
 
@@ -29,9 +31,9 @@ type run struct{ first, last int }
 
 func (r run) len() int { return r.last - r.first + 1 }
 
-// NewDispatcher returns a dispatcher for the parts of the plan that are not in the ledger now. In
-// order means one part at a time, ascending, for digests that are computed while parts arrive.
-// Content of unknown size is one endless run.
+// NewDispatcher returns a dispatcher for the parts of the plan that are not in the ledger. If
+// inOrder is true, parts are assigned one at a time in ascending order, for digests that are
+// computed while parts arrive. Content of unknown size is one endless run.
 func NewDispatcher(plan Plan, ledger *Ledger, inOrder bool) *Dispatcher {
 	d := &Dispatcher{inOrder: inOrder, endless: plan.Size == content.UnknownSize, taken: map[int]run{}}
 	last := plan.Count()
@@ -54,9 +56,9 @@ func NewDispatcher(plan Plan, ledger *Ledger, inOrder bool) *Dispatcher {
 	return d
 }
 
-// Next assigns a run of parts, first to last, to a worker without one. Least returns the least number
-// of parts that are worth taking from another worker. False if nothing is left; a part in progress may
-// still come back by Release.
+// Next assigns the run of parts from first to last to a worker that has no run. The function least
+// returns the minimum number of parts that are worth taking from another worker. Next returns false
+// if nothing is left, although Release may later free a part in progress.
 func (d *Dispatcher) Next(worker int, least func(other int) int) (first, last int, ok bool) {
 	if _, busy := d.taken[worker]; busy {
 		return 0, 0, false
@@ -72,8 +74,8 @@ func (d *Dispatcher) Next(worker int, least func(other int) int) (first, last in
 	return r.first, r.last, true
 }
 
-// Take assigns the free run that begins at a part to a worker without one, because a response that
-// starts there is already open.
+// Take assigns the free run that begins at part to a worker that has no run. It is used when a
+// response that starts there is already open.
 func (d *Dispatcher) Take(worker, part int) bool {
 	i := slices.IndexFunc(d.free, func(r run) bool { return r.first == part })
 	if _, busy := d.taken[worker]; busy || i < 0 {
@@ -84,8 +86,8 @@ func (d *Dispatcher) Take(worker, part int) bool {
 	return true
 }
 
-// TakeFrom assigns the missing parts from the given one on to a worker without a run, even if they
-// were assigned to another worker. False if the part is finished or in progress.
+// TakeFrom assigns the missing parts starting at part to a worker that has no run, even if they
+// were assigned to another worker. It returns false if part is finished or in progress.
 func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	if _, busy := d.taken[worker]; busy || d.endless {
 		return false
@@ -108,8 +110,9 @@ func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	return false
 }
 
-// Missing returns the part in a range where another worker helps most: the first free part, or the
-// middle of a worker's rest there. False if there is none.
+// Missing returns the part between first and last at which an additional worker helps most: the
+// first free part, or else the middle of a worker's remaining parts in that range. It returns false
+// if there is none.
 func (d *Dispatcher) Missing(first, last int) (part int, ok bool) {
 	for _, r := range d.free {
 		if part := max(r.first, first); part <= min(r.last, last) {
@@ -126,7 +129,7 @@ func (d *Dispatcher) Missing(first, last int) (part int, ok bool) {
 	return part, ok
 }
 
-// Busy returns how many workers have a part of a range in progress.
+// Busy returns how many workers are fetching a part between first and last.
 func (d *Dispatcher) Busy(first, last int) int {
 	n := 0
 	for _, r := range d.taken {
@@ -156,9 +159,9 @@ func (d *Dispatcher) Holder(part int) int {
 // Last returns the last part of a worker's run, which may decrease; 0 if there is none.
 func (d *Dispatcher) Last(worker int) int { return d.taken[worker].last }
 
-// Advance finishes the worker's current part and returns the next one in its run. A run also
-// continues with free parts behind it, because the open response may have them. False if the run
-// has ended, or the part is not the current one.
+// Advance finishes the worker's current part and returns the next part of its run. A run extends
+// into the free parts that follow it, because the open response may contain them. Advance returns
+// false if the run has ended, or if part is not the current part.
 func (d *Dispatcher) Advance(worker, part int) (next int, ok bool) {
 	r, busy := d.taken[worker]
 	if !busy || r.first != part {
@@ -232,8 +235,8 @@ func (d *Dispatcher) pick() (run, bool) {
 	return r, true
 }
 
-// steal takes the later half of the longest rest of a worker, rounded up, but not its current
-// part. Rests whose half is not worth it are left alone.
+// steal takes the second half, rounded up, of the longest remaining run of a worker, but never the
+// worker's current part. It skips runs whose half is too small to be worth taking.
 func (d *Dispatcher) steal(least func(other int) int) (run, bool) {
 	if d.endless {
 		return run{}, false

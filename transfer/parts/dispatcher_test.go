@@ -71,8 +71,8 @@ func (c *connections) release(worker int) {
 	delete(c.part, worker)
 }
 
-// Over any interleaving every missing part is fetched exactly once, and while
-// parts are missing somebody can go on.
+// Under any interleaving, every missing part is fetched exactly once, and some worker can proceed
+// as long as parts are missing.
 func TestDispatcherGivesEveryPartOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plan := Plan{Size: int64(rapid.IntRange(0, 60).Draw(t, "parts")), PartSize: 1}
@@ -127,7 +127,7 @@ func (c *connections) finish(t *rapid.T) {
 	}
 }
 
-// In order, the parts given out ascend unless one comes back.
+// With inOrder, parts are assigned in ascending order unless a part is released.
 func TestDispatcherInOrder(t *testing.T) {
 	plan := Plan{Size: 10, PartSize: 1}
 	var ledger Ledger
@@ -160,7 +160,7 @@ func TestDispatcherTakesTheLargestGapThenHalves(t *testing.T) {
 	d := NewDispatcher(plan, &ledger, false)
 	expectRun(t, d, 1, 6, 20)
 	expectRun(t, d, 2, 1, 3)
-	// Worker 1 is at part 6 and has 14 more: half of them go.
+	// Worker 1 is at part 6 and has 14 more; half of them are reassigned.
 	expectRun(t, d, 3, 14, 20)
 	// Now workers 1 and 3 have 7 and 6 more; the first gives up 4.
 	expectRun(t, d, 4, 10, 13)
@@ -169,7 +169,7 @@ func TestDispatcherTakesTheLargestGapThenHalves(t *testing.T) {
 	}
 }
 
-// A part that is not worth it stays where it is, and a free one is given out in any case.
+// A part that is not worth taking stays with its worker, but a free part is always assigned.
 func TestDispatcherTakesOnlyWhatIsWorthIt(t *testing.T) {
 	d := NewDispatcher(Plan{Size: 20, PartSize: 1}, &Ledger{}, false)
 	expectRun(t, d, 1, 1, 20)
@@ -229,7 +229,7 @@ func expectFirst(t *testing.T, d *Dispatcher, want int) {
 	}
 }
 
-// What comes back joins its neighbours, so that requests stay long.
+// Released parts merge with their neighbours, so that requests stay long.
 func TestDispatcherJoinsWhatComesBack(t *testing.T) {
 	d := NewDispatcher(Plan{Size: 8, PartSize: 1}, &Ledger{}, false)
 	expectRun(t, d, 1, 1, 8)
@@ -241,8 +241,8 @@ func TestDispatcherJoinsWhatComesBack(t *testing.T) {
 	expectRun(t, d, 4, 1, 8)
 }
 
-// A worker whose answer holds more than its run goes on where another one has
-// given up.
+// A worker whose response extends beyond its run continues with the parts that another worker has
+// released.
 func TestDispatcherGoesOnBehindARun(t *testing.T) {
 	d := NewDispatcher(Plan{Size: 4, PartSize: 1}, &Ledger{}, false)
 	expectRun(t, d, 1, 1, 4)

@@ -1,4 +1,5 @@
-// Package parts divides content into parts and assigns them to connections: a [Plan] has the
-// offsets of the parts, a [Ledger] those that are stored, a [Dispatcher] assigns the others, a [Tuner]
-// chooses the number of connections, and a [Pace] tells when a new one helps another.
+// Package parts divides content into parts and assigns them to connections. A [Plan] has the
+// offsets of the parts, a [Ledger] tracks the stored parts, and a [Dispatcher] assigns the missing
+// parts. A [Tuner] chooses the number of connections, and a [Pace] estimates when a new connection
+// should take parts from an existing one.
 package parts

@@ -19,14 +19,14 @@ type Range struct{ Offset, Length int64 }
 type Ledger struct {
 	// parts are sorted by number, each number once.
 	parts []Part
-	// begun are the beginnings, sorted by number. There is about one for each connection, and they
-	// are never changed in place.
+	// begun holds the beginnings of incomplete parts, sorted by number. There is about one for each
+	// connection, and they are never changed in place.
 	begun []Part
-	// bytes counts both.
+	// bytes is the total size of parts and begun.
 	bytes int64
 }
 
-// Add adds a part; false if it was there already.
+// Add adds a part, and reports whether it was new.
 func (l *Ledger) Add(p Part) bool {
 	i, found := l.find(p.Number)
 	if found || p.Number < 1 {
@@ -38,7 +38,8 @@ func (l *Ledger) Add(p Part) bool {
 	return true
 }
 
-// AddBeginning adds the stored bytes of an incomplete part; false if there were as many already.
+// AddBeginning adds the stored bytes of an incomplete part. It returns false if the ledger already
+// had at least as many.
 func (l *Ledger) AddBeginning(p Part) bool {
 	if l.Has(p.Number) || p.Number < 1 || p.Size <= l.Beginning(p.Number).Size {
 		return false
@@ -129,7 +130,7 @@ func (l *Ledger) prefix() int {
 	return sort.Search(len(l.parts), func(i int) bool { return l.parts[i].Number != i+1 })
 }
 
-// Ranges returns the stored bytes as few ranges, ascending.
+// Ranges returns the stored bytes as ascending ranges, with adjacent ranges merged.
 func (l *Ledger) Ranges() []Range {
 	var out []Range
 	add := func(p Part) {
@@ -152,8 +153,8 @@ func (l *Ledger) Ranges() []Range {
 	return out
 }
 
-// Intervals returns the stored part numbers as few intervals [first, last],
-// ascending.
+// Intervals returns the stored part numbers as ascending intervals [first, last], with adjacent
+// intervals merged.
 func (l *Ledger) Intervals() [][2]int {
 	var out [][2]int
 	for _, p := range l.parts {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/content"
 )
 
-// planned is part n of a plan as a store would report it.
+// planned returns part n of a plan as a store would report it.
 func planned(p Plan, n int) Part {
 	offset, size := p.Part(n)
 	return Part{Number: n, Offset: offset, Size: size, ETag: "e", CRC64: uint64(n)}

@@ -2,15 +2,16 @@ package parts
 
 import "time"
 
-// maxStart is the most that a new connection is assumed to need for its start: what takes longer is
-// slow for another reason.
+// maxStart is the longest startup time that is assumed for a new connection. A connection that
+// takes longer is slow for a different reason.
 const maxStart = time.Second
 
-// Pace is how long connections take for a part. It tells when another connection helps with what one
-// has left: a new one is slow for its first round trips. The zero value is ready.
+// Pace tracks how long connections take for a part. A new connection is slow for its first round
+// trips, so Pace estimates when it is worth taking over the remaining parts of an existing
+// connection. The zero value is ready to use.
 type Pace struct {
-	// first is how long the last new connection took, with its request; later is an average of parts
-	// after the first.
+	// first is how long the latest new connection took for its first part, including the request.
+	// later is an average over later parts.
 	first, later time.Duration
 }
 
@@ -25,15 +26,15 @@ func (p *Pace) Later(took time.Duration) {
 	p.later += (took - p.later) / 8
 }
 
-// LeastShare returns the least number of parts that are worth taking from a connection, which has
-// been fetching its current part for the given time. If parts take long, one is worth it.
+// LeastShare returns the minimum number of parts that are worth taking from a connection that has
+// been fetching its current part for the given time. If parts are slow, the minimum is one.
 func (p *Pace) LeastShare(current time.Duration) int {
 	part := max(p.later, current-p.first)
 	if part <= 0 {
 		return 1
 	}
-	// Two connections start anew: the one that takes the parts and, because its answer is cut, the
-	// one that gives them.
+	// Two connections pay the startup cost: the connection that takes the parts, and the connection
+	// that gives them up, whose response is cut short.
 	lost := 2 * (p.first - part)
 	return max(int((lost+part-1)/part), 1)
 }

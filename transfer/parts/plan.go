@@ -8,23 +8,23 @@ import (
 // Sizes that plans are made of, in bytes.
 const (
 	mebibyte = 1 << 20
-	// minUnknownPart is the least first part of content of unknown size in a
-	// store that has a minimum: ten thousand parts that start smaller would not
-	// reach the largest object.
+	// minUnknownPart is the minimum size of the first part for content of unknown size, in a store
+	// that has a minimum part size. Ten thousand parts that start smaller would not reach the
+	// largest object size.
 	minUnknownPart = 6 * mebibyte
 	// maxGrownPart is the size up to which parts grow: the largest part of S3.
 	maxGrownPart = 5 << 30
 	// maxPlannedPart bounds every part, so that no offset overflows.
 	maxPlannedPart = 1 << 40
-	// fineParts is how many preferred parts make content so large that its end
-	// does not matter: less is cut into halves of them, so that
-	// connections finish closer together.
+	// fineParts is the content size, in preferred parts, from which the end of a download no longer
+	// matters. Smaller content is cut into parts of half the preferred size, so that connections
+	// finish closer together.
 	fineParts = 256
 	// growAfter is how many parts of one size come before the next doubling.
 	growAfter = 1000
 )
 
-// Limits are what a store allows for the parts of an object.
+// Limits are a store's limits for the parts of an object.
 type Limits struct {
 	// MinPart, MaxPart and PreferredPart are in bytes.
 	MinPart, MaxPart, PreferredPart int64
@@ -38,18 +38,18 @@ type Plan struct {
 	Size int64
 	// PartSize is the size of the first part in bytes.
 	PartSize int64
-	// Growing: the size of a part doubles every thousand parts. So it is for
-	// content of unknown size, and stays when the size becomes known.
+	// Growing means that the part size doubles every thousand parts. It is set for content of
+	// unknown size, and stays set when the size becomes known.
 	Growing bool
 }
 
-// MakePlan plans parts for size bytes (or content.UnknownSize) in a store with the
-// given limits. Wanted is the part size a user asked for in bytes, or 0.
+// MakePlan plans parts for size bytes (or content.UnknownSize) in a store with the given limits.
+// Wanted is the part size in bytes that a user requested, or 0.
 //
-// The planner's own choice grows until the store's number of parts suffices; a
-// wanted one is taken or refused: part_size.invalid when the store does not
-// accept it, size.too_many_parts when it makes too many parts. Content of
-// unknown size gets at least 6 MiB in stores with a minimum.
+// An automatic part size grows until the content fits in the store's maximum number of parts. A
+// requested size fails with part_size.invalid if the store does not accept it, and with
+// size.too_many_parts if it results in too many parts. Content of unknown size gets parts of at
+// least 6 MiB in stores with a minimum.
 func MakePlan(size, wanted int64, l Limits) (Plan, *errcode.Error) {
 	if size < content.UnknownSize {
 		return Plan{}, errcode.Invalid(errcode.SizeInvalid, "size", "a size is 0 or more bytes, not %d", size)
@@ -89,8 +89,8 @@ func partBounds(l Limits) (minPart, maxPart int64) {
 	return minPart, maxPart
 }
 
-// leastPart is the smallest part size that cuts size bytes into at most
-// maxParts parts; a store without a bound has maxParts 0.
+// leastPart returns the smallest part size that cuts size bytes into at most maxParts parts. A
+// maxParts of 0 means no limit.
 func leastPart(size int64, maxParts int) int64 {
 	if maxParts <= 0 || size == 0 {
 		return 1
@@ -98,10 +98,9 @@ func leastPart(size int64, maxParts int) int64 {
 	return (size-1)/int64(maxParts) + 1
 }
 
-// isFine reports whether halves of the preferred part serve better. Where a store
-// has a minimum each part costs a request, parts under a mebibyte cost more
-// than they bring, and where one part is enough there is nothing to finish
-// together.
+// isFine reports whether parts of half the preferred size work better. They do not in a store with
+// a minimum part size, where each part costs a request. They also do not if they would be under a
+// mebibyte, which costs more than it gains, or if the content fits in one part.
 func isFine(size int64, l Limits) bool {
 	return l.MinPart <= 1 && l.PreferredPart >= 2*mebibyte &&
 		size > l.PreferredPart && size/fineParts < l.PreferredPart
@@ -165,7 +164,7 @@ func (p Plan) End(n int) int64 {
 	return offset + size
 }
 
-// place is Part for content of unknown size.
+// place is like Part, for content of unknown size.
 func (p Plan) place(n int) (offset, size int64) {
 	if !p.Growing && p.Size != content.UnknownSize {
 		return p.steps(int64(n-1), p.PartSize), p.PartSize
@@ -178,7 +177,7 @@ func (p Plan) place(n int) (offset, size int64) {
 	return offset + int64(rest)*size, size
 }
 
-// steps is n sizes, or the size of the content when that is less.
+// steps returns n*size, capped at the size of the content.
 func (p Plan) steps(n, size int64) int64 {
 	if size > 0 && n > p.Size/size {
 		return p.Size
@@ -186,7 +185,7 @@ func (p Plan) steps(n, size int64) int64 {
 	return n * size
 }
 
-// bandSize is the part size of the given thousand of parts.
+// bandSize returns the part size in the given band of a thousand parts.
 func (p Plan) bandSize(band int) int64 {
 	size := p.PartSize
 	for ; band > 0 && size<<1 <= maxGrownPart; band-- {

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// s3Limits and dirLimits are what the two kinds of store say of themselves.
+// s3Limits and dirLimits return the limits that the two kinds of store report.
 func s3Limits() Limits {
 	return Limits{MinPart: 5 << 20, MaxPart: 5 << 30, PreferredPart: 5 << 20, MaxParts: 10_000}
 }
@@ -78,8 +78,8 @@ func TestTooManyPartsNamesTheMinimum(t *testing.T) {
 	}
 }
 
-// Every byte of the content lies in exactly one part, no part is empty, and
-// there are no more of them than the store takes.
+// Every byte of the content is in exactly one part, no part is empty, and the number of parts is
+// within the store's limit.
 func TestPlanCoversContentOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limits := rapid.SampledFrom([]Limits{s3Limits(), dirLimits()}).Draw(t, "limits")
@@ -99,7 +99,7 @@ func TestPlanCoversContentOnce(t *testing.T) {
 	})
 }
 
-// Content whose size became known at its end keeps the parts it has.
+// Content whose size becomes known only at its end keeps its existing parts.
 func TestGrownPlanCoversContentOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plan, err := MakePlan(content.UnknownSize, 0, s3Limits())

@@ -4,68 +4,70 @@ import "time"
 
 // Parameters of a Tuner.
 const (
-	// tunerWindow is the least time over which a rate is measured. Samples 50 ms apart are sometimes a
-	// little closer, and each shall count.
+	// tunerWindow is the minimum time over which a rate is measured. It is below the sample
+	// interval of 50 ms, so that slightly early samples also count.
 	tunerWindow = 40 * time.Millisecond
-	// tunerGain is the part of the ideal growth that a step must bring to be
-	// kept: 0.35 when doubling means at least 1.35 times the rate.
+	// tunerGain is the fraction of the ideal growth that a step must achieve to be kept. With 0.35,
+	// doubling the connections must give at least 1.35 times the rate.
 	tunerGain = 0.35
-	// tunerClear is a growth that is accepted at once, before the connections have reached their
-	// full speed.
+	// tunerClear is the growth at which a step is accepted immediately, before the connections have
+	// reached their full speed.
 	tunerClear = 0.70
-	// tunerRise is how much a rate must rise over the best seen at this step to
-	// count as still speeding up.
+	// tunerRise is the factor by which a rate must exceed the best rate of this step to count as
+	// still rising.
 	tunerRise = 1.05
 	// tunerTrial is how long a step may show no rise before it is undone. It doubles with each
 	// failed step, for distant origins whose connections start slowly.
 	tunerTrial        = 400 * time.Millisecond
 	tunerPatienceMost = 4 * time.Second
-	// tunerHold is the time until the next step after a failed one; it doubles.
+	// tunerHold is the delay between a failed step and the next step. It doubles each time.
 	tunerHold     = time.Second
 	tunerHoldMost = 2 * time.Minute
-	// tunerSlow is a rate of one connection, in bytes a second, far below what
-	// a machine can take. Such an origin most likely caps connections, or is far
-	// away, so the first steps are of tunerLeap times as many: doubling would take
-	// a good part of a transfer that is short with all of them. All at once would
-	// be more than many mirrors allow.
+	// tunerSlow is the rate in bytes per second below which a connection is far slower than a
+	// machine can receive. Such an origin probably caps each connection or is far away, so the
+	// first steps multiply the connections by tunerLeap. Doubling would take up much of a transfer
+	// that is short at full speed, and opening all connections together would exceed the limits of
+	// many mirrors.
 	tunerSlow = 64e6
 	tunerLeap = 4
-	// tunerComplaintHold is the same after an origin refused a connection.
+	// tunerComplaintHold is the delay until the next step after an origin has refused a connection.
 	tunerComplaintHold = 30 * time.Second
 )
 
-// Tuner chooses the number of connections of a transfer from their total rate: more while that
-// helps, fewer if the origin refuses some. It starts with one. It has no clock; Sample gets the
-// time.
+// Tuner chooses the number of connections of a transfer from their total rate. It starts with one
+// connection, adds connections while that helps, and removes some if the origin refuses them. It
+// has no clock; the caller passes the time to Sample.
 type Tuner struct {
 	max, target int
 	// clock is the time sampled so far.
 	clock time.Duration
-	// elapsed and bytes fill the current window.
+	// elapsed and bytes are the time and the bytes of the current window.
 	elapsed time.Duration
 	bytes   int64
-	// age and brought are the same since the last change of target: origins
-	// that send in bursts are measured over all of it.
+	// age and brought are the time and the bytes since the target last changed. Origins that send
+	// in bursts are measured over this whole period.
 	age     time.Duration
 	brought int64
-	// settled: the first window after a change of target has passed, whose rates mean little.
+	// settled means that the first window after a change of target has passed. The rate of that
+	// window is unreliable.
 	settled bool
 
-	// from and base are the number and the rate before the step on trial; from
-	// is 0 when none is.
+	// from and base are the number of connections and the rate before the step on trial. from is 0
+	// if no step is on trial.
 	from int
 	base float64
-	// best is the highest rate of the step, and rose when it was last beaten.
+	// best is the highest rate of the step, and rose is when best last increased.
 	best float64
 	rose time.Duration
 	// trial and hold are the times for the next failed step; until is when the next step may
 	// start.
 	trial, hold, until time.Duration
-	// careful: the origin has refused a connection, so that steps add only one.
+	// careful means that the origin has refused a connection, so each step adds only one
+	// connection.
 	careful bool
 }
 
-// NewTuner returns a Tuner with a limit for connections, at least one.
+// NewTuner returns a Tuner that uses up to most connections, and at least one.
 func NewTuner(most int) *Tuner {
 	return &Tuner{max: max(most, 1), target: 1, trial: tunerTrial, hold: tunerHold}
 }
@@ -81,8 +83,8 @@ func (t *Tuner) Max() int {
 	return t.max
 }
 
-// Sample adds the bytes that all connections received since the last sample. It should be called
-// about every 50 ms, but the first time may be sooner.
+// Sample adds the bytes that all connections have received since the last sample. It should be
+// called about every 50 ms, but the first call may come sooner.
 func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 	t.clock += elapsed
 	t.elapsed += elapsed
@@ -106,8 +108,9 @@ func (t *Tuner) Sample(elapsed time.Duration, bytes int64) {
 	}
 }
 
-// Complain records that the origin refused a connection or cut one, while working
-// others go on: no more than those are used, and for long none is added.
+// Complain records that the origin refused or closed a connection; working is the number of
+// connections that still run. The target is capped at that number, and no connection is added for a
+// long time.
 func (t *Tuner) Complain(working int) {
 	t.careful = true
 	t.from = 0
@@ -125,7 +128,7 @@ func (t *Tuner) Limit(most int) {
 	t.setTarget(min(t.target, t.max))
 }
 
-// step tries more connections when it is time.
+// step tries more connections if a step is due.
 func (t *Tuner) step() {
 	if t.target >= t.max || t.clock < t.until || t.brought == 0 {
 		return
@@ -168,8 +171,8 @@ func (t *Tuner) evaluate(rate float64, first bool) {
 	}
 }
 
-// justified returns the number of connections that the failed step has justified: if four reach 80
-// MB/s and sixteen 100, five are enough.
+// justified returns the number of connections that the rate of a failed step justifies. For
+// example, if four connections reach 80 MB/s and sixteen reach 100, five are enough.
 func (t *Tuner) justified() int {
 	n := int(float64(t.from)*t.best/t.base + 0.5)
 	return min(max(n, t.from), t.target)

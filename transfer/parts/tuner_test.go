@@ -11,23 +11,21 @@ import (
 
 const mega = 1e6
 
-// link is a simulated origin with the path to it. Rates are bytes a second.
+// link is a simulated origin and the network path to it. Rates are in bytes per second.
 type link struct {
 	// perConnection caps each connection, total all of them; 0 is no cap.
 	perConnection, total float64
-	// roundTrip delays a new connection's first byte by two of them; then its
-	// window of bytes a round trip doubles from 15 kB each round trip up to
-	// window. 0 is a link without delay.
+	// roundTrip is the round-trip time; 0 means no delay. The first byte of a new connection
+	// arrives after two round trips. The bytes per round trip then start at 15 kB and double with
+	// each round trip, up to window.
 	roundTrip time.Duration
 	window    float64
-	// burst is how many bytes a capped connection sends at once before it
-	// pauses, as a server does that limits rates; 0 for an even flow.
+	// burst is how many bytes a capped connection sends before it pauses, as a rate-limiting server
+	// does; 0 means an even flow.
 	burst float64
-	// noise is how far a sample strays from the truth, as a fraction; it
-	// alternates, so that runs repeat.
+	// noise is the relative error of a sample. Its sign alternates, so that runs are reproducible.
 	noise float64
-	// patience is how many connections the origin takes without a complaint, 0
-	// for any number.
+	// patience is how many connections the origin accepts without a complaint; 0 means any number.
 	patience int
 }
 
@@ -47,7 +45,7 @@ func newSimulation(l link, most int) *simulation {
 	return &simulation{link: l, tuner: NewTuner(most), opened: []time.Duration{-l.roundTrip * 2}}
 }
 
-// run goes on until the given time and returns the most connections seen.
+// run simulates until the given time, and returns the highest number of connections seen.
 func (s *simulation) run(until time.Duration) int {
 	most := s.tuner.Target()
 	for s.now < until {
@@ -125,7 +123,7 @@ func TestTunerReachesSixteenOnACappedOrigin(t *testing.T) {
 	}
 }
 
-// Samples that come a little early count all the same.
+// Samples that arrive slightly early still count.
 func TestTunerTakesEachSample(t *testing.T) {
 	tuner := NewTuner(16)
 	tuner.Sample(49*time.Millisecond, mega/10)
@@ -134,7 +132,7 @@ func TestTunerTakesEachSample(t *testing.T) {
 	}
 }
 
-// Whatever a burst makes of a single window, the step is not taken back.
+// A step is not undone because a burst distorts a single window.
 func TestTunerTakesBurstsForWhatTheyAre(t *testing.T) {
 	for burst := 0.5 * mega; burst <= 4*mega; burst += 0.25 * mega {
 		s := newSimulation(link{perConnection: 20 * mega, burst: burst}, 16)
@@ -240,7 +238,7 @@ func TestTunerGoesOnWithWhatWorks(t *testing.T) {
 	}
 }
 
-// Whatever it is told, the target stays within its bounds.
+// For any input, the target stays within its bounds.
 func TestTunerKeepsItsBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		most := rapid.IntRange(-1, 70).Draw(t, "most")

@@ -34,8 +34,8 @@ type S3 struct {
 // HasOwnServer reports whether the settings select the server.
 func (s S3) HasOwnServer() bool { return s.Endpoint != "" || s.Profile != "" }
 
-// Qualify returns a text that identifies the object at a URL among those of all servers. For the
-// default server that is the URL; otherwise the server follows on a second line.
+// Qualify returns a string that identifies the object at url across all servers. For the default
+// server it is the URL; otherwise the server follows on a second line.
 func (s S3) Qualify(url string) string {
 	switch {
 	case s.Endpoint != "":
@@ -52,8 +52,8 @@ func (s S3) SameServer(other S3) bool { return s.Qualify("") == other.Qualify(""
 // IsZero reports whether the account selects nothing.
 func (a Account) IsZero() bool { return a == Account{} }
 
-// Identity returns a text that differs between accounts at which one URL may name different
-// content. It is "" for the default server and credentials.
+// Identity returns a string that differs between two accounts if the same URL may name different
+// content for them. It is "" for the default server and credentials.
 func (a Account) Identity() string {
 	if a.Remote+a.S3.Endpoint+a.S3.Profile == "" {
 		return ""
@@ -61,8 +61,8 @@ func (a Account) Identity() string {
 	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
 }
 
-// Follow returns the account for a URL that takes the place of, or is named by, the URL of a. An
-// account does not follow to another server.
+// Follow returns the account for the URL to, which replaces or is referenced by the account's URL
+// from. An account is never carried over to a different server.
 func (a Account) Follow(from, to string) Account {
 	if locator.OriginOf(from) == locator.OriginOf(to) || locator.SchemeOf(from).HasBuckets() && locator.SchemeOf(to).HasBuckets() {
 		return a
@@ -120,7 +120,8 @@ func NoProfiles(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "a service does not use the AWS profiles of its host; create a remote with an access key")
 }
 
-// NoIdentity returns the error with which a service refuses its own S3 credentials to a namespace.
+// NoIdentity returns the error with which a service refuses to use its own S3 credentials for a
+// namespace.
 func NoIdentity(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "the S3 credentials of the service belong to the namespace default; use a remote with an access key, or unsigned requests")
 }

@@ -48,8 +48,8 @@ func PageError(status int) *errcode.Error {
 	}
 }
 
-// AnswerName returns the file name from a response: from Content-Disposition (RFC 6266), or from
-// the URL of a redirect. It is made safe as by [locator.RemoteName], and "" if there is none.
+// AnswerName returns the file name from a response's Content-Disposition (RFC 6266) or from the URL
+// of a redirect, or "" if there is none. The name is sanitized as by [locator.RemoteName].
 func AnswerName(r Response, asked string) string {
 	for _, h := range r.Headers {
 		if strings.EqualFold(h.Name, "Content-Disposition") {
@@ -64,8 +64,7 @@ func AnswerName(r Response, asked string) string {
 	return locator.RemoteName(r.ActualURL)
 }
 
-// dispositionName reads filename* (RFC 8187) and filename, also as servers write
-// them that quote too little.
+// dispositionName parses filename* (RFC 8187) and filename, and tolerates missing quotes.
 func dispositionName(value string) string {
 	if _, params, err := mime.ParseMediaType(value); err == nil && params["filename"] != "" {
 		return decodedWord(params["filename"])
@@ -87,7 +86,7 @@ func dispositionName(value string) string {
 	return decodedWord(plain)
 }
 
-// extendedValue decodes charset'language'percent-encoded text, "" where it cannot.
+// extendedValue decodes charset'language'percent-encoded text. It returns "" if decoding fails.
 func extendedValue(text string) string {
 	parts := strings.SplitN(text, "'", 3)
 	if len(parts) != 3 {
@@ -103,8 +102,8 @@ func extendedValue(text string) string {
 	return name
 }
 
-// decodedWord decodes names that are written as in mail, and those in ISO 8859-1,
-// which headers once were.
+// decodedWord decodes names that are encoded as in mail headers, or in ISO 8859-1, the historical
+// charset of HTTP headers.
 func decodedWord(name string) string {
 	if decoded, err := new(mime.WordDecoder).DecodeHeader(name); err == nil {
 		name = decoded

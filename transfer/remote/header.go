@@ -98,8 +98,8 @@ func checkHeaderValue(name, value string) *errcode.Error {
 // ShownName returns the name of a header for errors.
 func ShownName(name string) string { return chars.Printable(chars.Cut(name, 63)) }
 
-// IsCredential reports whether a header may have credentials, judging by its name. If it has none,
-// it is only missing at another server.
+// IsCredential reports whether a header may have credentials, judging by its name. A false positive
+// only means that the header is not sent to other servers.
 func IsCredential(name string) bool {
 	name = strings.ToLower(name)
 	return slices.ContainsFunc([]string{"auth", "cookie", "token", "key", "secret", "credential", "passw", "session", "signature"},

@@ -9,7 +9,7 @@ import (
 // Protocol is the protocol of an upload.
 type Protocol string
 
-// The protocols. ProtocolAuto is the default: the server is asked.
+// The protocols. ProtocolAuto, the default, probes the server.
 const (
 	ProtocolAuto Protocol = "auto"
 	// ProtocolPut and ProtocolPost send everything in one request.
@@ -19,8 +19,7 @@ const (
 	ProtocolTus Protocol = "tus"
 	// ProtocolIETF is draft-ietf-httpbis-resumable-upload, interop version 8.
 	ProtocolIETF Protocol = "ietf"
-	// ProtocolS3 sends the parts of an S3 multipart upload to URLs that somebody
-	// else has signed.
+	// ProtocolS3 sends the parts of an S3 multipart upload to presigned URLs.
 	ProtocolS3 Protocol = "s3-presigned"
 	// ProtocolGCS is the resumable upload session of Google Cloud Storage.
 	ProtocolGCS Protocol = "gcs"
@@ -37,7 +36,7 @@ var Protocols = []Protocol{
 	ProtocolAuto, ProtocolPut, ProtocolPost, ProtocolTus, ProtocolIETF, ProtocolS3, ProtocolGCS, ProtocolRange,
 }
 
-// Resumes reports whether an interrupted upload can continue.
+// Resumes reports whether an interrupted upload can resume.
 func (p Protocol) Resumes() bool {
 	return p.HasSession() || p == ProtocolS3 || p == ProtocolRange
 }

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Remote is a named folder together with the credentials and settings that reach it.
+// Remote is a named folder together with the credentials and settings for accessing it.
 type Remote struct {
 	Name string
 	// Root is the canonical URL of the folder, with a slash at its end. With "s3://" alone, paths
@@ -174,7 +174,7 @@ func (r *Remote) Recipient() string {
 // Join returns the URL of a path below a root. The path is literal, not percent-encoded.
 func Join(root, path string) (string, *errcode.Error) {
 	if strings.HasPrefix(path, "/") && IsHome(root) {
-		// To scp and rclone it is an absolute path.
+		// scp and rclone would treat this as an absolute path.
 		return "", errcode.Invalid(errcode.RemoteOutside, "", "the root of the remote is the home folder, so a path must not begin with a slash")
 	}
 	if path = strings.TrimLeft(path, "/"); hasDotSegment(path) {
@@ -192,8 +192,8 @@ func IsHome(root string) bool {
 	return scheme.ServesFiles() && !scheme.OverHTTP() && root == locator.OriginOf(root)+"/"
 }
 
-// hasDotSegment reports whether a path has the segment "..", or might for a server that decodes
-// escapes, takes backslashes for slashes or ignores path parameters.
+// hasDotSegment reports whether a path has the segment "..", or could have on a server that decodes
+// escapes, treats backslashes as slashes or ignores path parameters.
 func hasDotSegment(path string) bool {
 	for {
 		for segment := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '/' || r == '\\' }) {
@@ -216,8 +216,8 @@ func (r *Remote) Contains(url string) bool {
 	return below && !absolute && !hasDotSegment(path)
 }
 
-// Allow returns an error unless the remote, as it is now, may be used for a canonical URL of a
-// transfer with an account.
+// Allow returns an error unless the remote's current settings allow a transfer with the account a
+// to use the canonical URL.
 func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
 	e := &errcode.Error{Op: "use remote", Subject: r.Name}
 	switch {
@@ -238,8 +238,8 @@ func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
 // HasLogin reports whether the remote has a user name or a secret.
 func (r *Remote) HasLogin() bool { return r.User != "" || r.Secret != Secret{} }
 
-// Apply returns the headers and the network settings of a request with those of the remote, which
-// take precedence.
+// Apply merges the headers and network settings of a request with those of the remote, which take
+// precedence.
 func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
 	if r.HostKey != "" {
 		n.HostKey = r.HostKey
@@ -259,7 +259,7 @@ func (r *Remote) Apply(headers []Header, n Network) ([]Header, Network) {
 	default:
 		return headers, n
 	}
-	// A Host header could lead the login to another site at the same address.
+	// A Host header could direct the login to a different site at the same address.
 	others := slices.DeleteFunc(slices.Clone(headers), func(h Header) bool {
 		return strings.EqualFold(h.Name, login.Name) || strings.EqualFold(h.Name, "Host")
 	})

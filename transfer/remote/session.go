@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Session is the state of an upload on its server. Its URLs can be enough to write there, so it is
+// Session is the state of an upload on its server. Its URLs alone may grant write access, so it is
 // as secret as a credential.
 type Session struct {
-	// Protocol is the one in use, "" until it was chosen; Reason is why.
+	// Protocol is the protocol in use, or "" until one is chosen. Reason explains the choice.
 	Protocol Protocol
 	Reason   string
 	// URL is the resource of this upload, "" until it is created.
@@ -22,8 +22,8 @@ type Session struct {
 	Synced int64
 	// Parts are the parts that were sent out of order, by number.
 	Parts []SessionPart
-	// PartSize is the size of such parts, 0 for bytes in order; Concatenate: each part is an
-	// upload of its own, and they are put together in the end.
+	// PartSize is the size of these parts, or 0 if bytes are sent in order. Concatenate means that
+	// each part is a separate upload, and the parts are concatenated at the end.
 	PartSize    int64
 	Concatenate bool
 	// MinAppend and MaxAppend bound one request that adds bytes, 0 for no bound.
@@ -32,13 +32,14 @@ type Session struct {
 	Checksum string
 	// Expires is when the server deletes the upload, zero if that is not known.
 	Expires time.Time
-	// Sent: the request with all content was made, and may have been carried out.
+	// Sent means that the request with the whole content was sent, and may have been executed.
 	Sent bool
-	// Exposed: an earlier attempt of an upload in place may have written the destination.
+	// Exposed means that an earlier attempt of an in-place upload may have written the destination.
 	Exposed bool
 }
 
-// SessionPart is a part that the server has. Ref is its ETag, or the URL of an upload of its own.
+// SessionPart is a part that the server has. Ref is its ETag, or its URL if the part is a separate
+// upload.
 type SessionPart struct {
 	Number       int
 	Offset, Size int64
@@ -66,8 +67,9 @@ func (s *Session) Has(number int) bool {
 	return found
 }
 
-// Leftovers returns the URLs that must be deleted on the server. A presigned upload exists before
-// it has run; after its removal the session has a protocol, but no part size.
+// Leftovers returns the URLs that must be deleted on the server. A presigned upload exists even
+// before the transfer has run. After the upload is removed, the session has a protocol but no part
+// size.
 func (s *Session) Leftovers(abort string) (urls []string) {
 	if s.URL != "" {
 		urls = append(urls, s.URL)
@@ -83,7 +85,7 @@ func (s *Session) Leftovers(abort string) (urls []string) {
 	return urls
 }
 
-// Add adds a part, sorted by number; false if it is there already.
+// Add inserts a part in the order of part numbers, and reports whether it was new.
 func (s *Session) Add(p SessionPart) bool {
 	i, found := s.find(p.Number)
 	if !found {

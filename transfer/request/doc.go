@@ -1,3 +1,3 @@
-// Package request has the [Spec] of a transfer with everything that a user can set, its
-// validation, and its canonical form by [Normalize].
+// Package request defines [Spec], which holds everything that a user can set for a transfer.
+// [Normalize] validates a Spec and returns its canonical form.
 package request

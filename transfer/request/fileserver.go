@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// checkFileServer refuses what would have no effect on a file server, and a key without a certificate
-// for an HTTP server.
+// checkFileServer refuses options that would have no effect on a file server, and a key without a
+// certificate for an HTTP server.
 func checkFileServer(s *Spec) *errcode.Error {
 	scheme := locator.SchemeOf(s.RemoteURL())
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()
@@ -37,7 +37,7 @@ func checkFileServer(s *Spec) *errcode.Error {
 	return nil
 }
 
-// checkFileTarget is the part of checkFileServer for uploads alone.
+// checkFileTarget is the part of checkFileServer that applies only to uploads.
 func checkFileTarget(s *Spec) *errcode.Error {
 	o := s.Outgoing
 	o.SourcePin, o.Name, o.InPlace, o.RepeatUnsafe = Pin{}, "", false, false
@@ -50,7 +50,7 @@ func checkFileTarget(s *Spec) *errcode.Error {
 	return nil
 }
 
-// needsHTTP reports whether an upload wants something that only web servers have.
+// needsHTTP reports whether an upload uses an option that only web servers support.
 func (o Outgoing) needsHTTP() bool {
 	o.Spooled = false
 	if o.Protocol == remote.ProtocolAuto {

@@ -27,8 +27,8 @@ func CheckID(id string) *errcode.Error {
 	return nil
 }
 
-// DeriveID returns the id for a transfer without one. It is derived from canonical source and
-// destination, so that a repeated command finds its transfer, and reveals neither.
+// DeriveID returns the id for a transfer without one. The id is derived from the canonical source
+// and destination, so that a repeated command finds its transfer. It reveals neither of them.
 func DeriveID(source, destination string) string {
 	sum := sha256.Sum256([]byte(locator.Literal(source) + "\x00" + locator.Literal(destination)))
 	return derivedPrefix + strings.ToLower(idEncoding.EncodeToString(sum[:derivedSize]))
@@ -49,8 +49,8 @@ func isDerived(id string) bool {
 	return found && err == nil && len(sum) == derivedSize && id == strings.ToLower(id)
 }
 
-// Identity returns what a repeated request for a download has in common with the first one: the id, if
-// the user chose it, and what decides about the content. It contains secrets.
+// Identity returns a string that is the same for repeated requests for a download. It consists of
+// the id, if the user chose it, and the fields that determine the content. It contains secrets.
 func (s *Spec) Identity() string {
 	ns, id := namespace.Split(s.ID)
 	if isDerived(id) {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// LabelText is one text for equal labels: a line key=value for each in order of keys,
-// behind an empty one. It is "" without any. Keys have no equals sign and values no line
-// ends, see [CheckLabels].
+// LabelText returns the canonical text of labels: an empty line, followed by one line key=value for
+// each label, sorted by key. It returns "" if there are no labels. Keys contain no equals sign and
+// values no newlines; see [CheckLabels].
 func LabelText(labels map[string]string) string {
 	if len(labels) == 0 {
 		return ""
@@ -21,8 +21,8 @@ func LabelText(labels map[string]string) string {
 	return out.String()
 }
 
-// HasLabel reports whether a [LabelText] has a label. One that is not there is the same as
-// one without a value.
+// HasLabel reports whether a [LabelText] has a label. A missing label is equivalent to a label with
+// an empty value.
 func HasLabel(text, key, value string) bool {
 	return strings.Contains(text, "\n"+key+"="+value+"\n") || value == "" && !strings.Contains(text, "\n"+key+"=")
 }

@@ -5,7 +5,8 @@ import "strings"
 // Segment is a part of an upload's content: a text, or a stored source.
 type Segment struct {
 	Text []byte
-	// Source is file:// or s3://, "" for Text; Pin is what it must be.
+	// Source is a file:// or s3:// URL, or "" for Text. Pin is the version that the source must
+	// have.
 	Source string
 	Pin    Pin
 }
@@ -34,7 +35,8 @@ func (s *Spec) ContentSize() (n int64) {
 	return n
 }
 
-// ContentType returns the media type of an upload's content, unless the user's headers have one.
+// ContentType returns the media type of an upload's content, which is used unless the user's
+// headers specify one.
 func (s *Spec) ContentType() string {
 	if f := &s.Outgoing.Form; len(f.Parts) > 0 {
 		return `multipart/` + f.Subtype + `; boundary="` + f.Boundary + `"`
@@ -42,7 +44,7 @@ func (s *Spec) ContentType() string {
 	return "application/octet-stream"
 }
 
-// segments writes the form as RFC 2046, section 5.1.1, wants it.
+// segments encodes the form according to RFC 2046, section 5.1.1.
 func (f *Form) segments() (out []Segment) {
 	var text strings.Builder
 	for i := range f.Parts {

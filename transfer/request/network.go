@@ -2,11 +2,11 @@ package request
 
 import "godwit/transfer/errcode"
 
-// maxNetwork bounds the texts of a Network together, in bytes.
+// maxNetwork limits the total size of the strings in a Network, in bytes.
 const maxNetwork = 512 << 10
 
-// checkNetwork bounds what a record holds. What proxies and certificates are is
-// for those to judge who use them.
+// checkNetwork limits the size of the network settings in a record. Proxies and certificates are
+// validated by the code that uses them.
 func checkNetwork(s *Spec) *errcode.Error {
 	n := &s.Network
 	if n.FirstByteTimeout < 0 {

@@ -14,11 +14,11 @@ import (
 // ChannelLog is the channel that every node has: its log.
 const ChannelLog = "log"
 
-// maxNotifications is how many a transfer or a set may have.
+// maxNotifications is the maximum number of notifications of a transfer or a set.
 const maxNotifications = 8
 
-// Bounds of a notification: bytes of a text as it is asked for and as it is
-// sent, bytes of a tag, and how long it may be of interest.
+// Limits of a notification: the bytes of its text before and after expansion, the bytes of its tag,
+// and its TTL.
 const (
 	maxText   = 1 << 10
 	maxNotice = 4 << 10
@@ -26,13 +26,13 @@ const (
 	maxTTL    = 30 * 24 * time.Hour
 )
 
-// Notice is what the variables of a notification's text stand for.
+// Notice holds the values of the variables in a notification's text.
 type Notice struct {
 	// ID and Status are those of the transfer or set, Error the code of its
 	// failure or "".
 	ID, Status, Error string
-	// Total counts members, the others how many of them ended so; of a single
-	// transfer Total is 1.
+	// Total is the number of members, or 1 for a single transfer. The other fields count the
+	// members by outcome.
 	Total, Completed, Failed, Canceled int
 }
 
@@ -87,8 +87,8 @@ func checkText(text, field string) *errcode.Error {
 	return err
 }
 
-// Render fills a notification's text. It fails with template.invalid for one
-// that was never checked.
+// Render expands the variables in a notification's text. It fails with template.invalid for an
+// invalid text, which is possible only if the text was never checked.
 func (n Notice) Render(text string) (string, *errcode.Error) {
 	out, err := ExpandTemplate(text, "text", n.values())
 	return chars.Cut(chars.Printable(out), maxNotice), err

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// objectHeaders are the names that an object in S3 may be stored with ("PutObject",
-// S3 API reference), objectPrefixes the beginnings of more. Keys of customers are left
-// out: each request for the object would need them.
+// objectHeaders are the headers that an S3 object may be stored with ("PutObject", S3 API
+// reference), and objectPrefixes are the prefixes of further such headers. Customer-provided keys
+// are omitted, because each request for the object would need them.
 var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []string{
 	"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires",
 	"x-amz-acl", "x-amz-storage-class", "x-amz-tagging", "x-amz-website-redirect-location",

@@ -10,44 +10,44 @@ import (
 // Outgoing has the options of an upload.
 type Outgoing struct {
 	Protocol remote.Protocol
-	// SourcePin is the version of a stored source at the creation of the transfer. For a source on a
-	// server it has size and time of the version that is being sent.
+	// SourcePin is the version that a stored source had when the transfer was created. For a source
+	// on a server, it has the size and time of the version being sent.
 	SourcePin Pin
 	// Spooled: the source was written only for this transfer, and is removed with it.
 	Spooled bool
 	// Name is the name of the content below a destination that ends in a slash, "" if the
 	// destination has the name.
 	Name string
-	// Form is the body in place of the source; it has no parts for none.
+	// Form is a body that is sent instead of the source. A Form without parts means no form.
 	Form Form
 	// IdempotencyKey is sent as Idempotency-Key with every attempt, so that the server recognizes
 	// a repeated request.
 	IdempotencyKey string
-	// RepeatUnsafe allows to repeat a request that may have been carried out,
-	// although its method is not idempotent and it has no key.
+	// RepeatUnsafe allows repeating a request that may have been executed, even though its method
+	// is not idempotent and it has no idempotency key.
 	RepeatUnsafe bool
-	// DigestHeaders asks for Content-Digest and Repr-Digest (RFC 9530).
+	// DigestHeaders sends Content-Digest and Repr-Digest (RFC 9530).
 	DigestHeaders bool
-	// Expect asks for leave before the body is sent (RFC 9110, section 10.1.1).
+	// Expect sends Expect: 100-continue before the body (RFC 9110, section 10.1.1).
 	Expect bool
 	// InPlace writes to a file server under the final name, without a temporary file.
 	InPlace bool
-	// AllowedHosts are origins, such as https://h:8443, to which content and headers
-	// may go besides that of the destination.
+	// AllowedHosts are origins, such as https://h:8443, that may receive content and headers in
+	// addition to the origin of the destination.
 	AllowedHosts []string
-	// Presigned belongs to remote.ProtocolS3.
+	// Presigned has the settings for remote.ProtocolS3.
 	Presigned Presigned
 }
 
-// Presigned is an S3 multipart upload that somebody else has begun. Its URLs
-// carry signatures.
+// Presigned is an S3 multipart upload that was started outside godwit. Its URLs carry signatures.
 type Presigned struct {
-	// PartURLs take the parts 1, 2, …; without any, the destination's URL is
-	// used with the part's number in place of "{part}", which may come as
-	// "%7Bpart%7D" and is kept as "{part}".
+	// PartURLs are the URLs for parts 1, 2, …. If there are none, the destination's URL is used,
+	// with "{part}" replaced by the part number. "%7Bpart%7D" is also accepted, and is stored as
+	// "{part}".
 	PartURLs []string
-	// CompleteURL takes CompleteMultipartUpload, AbortURL AbortMultipartUpload.
-	// ObjectURL, for HEAD, tells whether it was completed; "" if not known.
+	// CompleteURL is the URL for CompleteMultipartUpload, and AbortURL for AbortMultipartUpload.
+	// ObjectURL is for a HEAD request that checks whether the upload was completed; it is "" if not
+	// known.
 	CompleteURL, AbortURL, ObjectURL string
 }
 
@@ -55,12 +55,12 @@ type Presigned struct {
 type Form struct {
 	// Subtype is form-data, related or mixed.
 	Subtype string
-	// Boundary is made when empty.
+	// Boundary is generated if it is empty.
 	Boundary string
 	Parts    []FormPart
 }
 
-// FormPart is one part of a form, in order: a text, or what lies at a source.
+// FormPart is one part of a form: either a text or the content of a source.
 type FormPart struct {
 	// Name and FileName make the Content-Disposition; a Name is needed for
 	// form-data.
@@ -68,12 +68,12 @@ type FormPart struct {
 	// Headers are further headers, Content-Type among them.
 	Headers []remote.Header
 	Text    string
-	// Source is file:// or s3://; Pin is what it must be.
+	// Source is a file:// or s3:// URL. Pin is the version that the source must have.
 	Source string
 	Pin    Pin
 }
 
-// RemoteURL is the URL on the network, Near the place in a store.
+// RemoteURL returns the destination of an upload, or the source of a download.
 func (s *Spec) RemoteURL() string {
 	if s.Direction == Upload {
 		return s.Destination
@@ -81,12 +81,11 @@ func (s *Spec) RemoteURL() string {
 	return s.Source
 }
 
-// leastPresigned is the part size for signed URLs unless more is needed, in
-// bytes.
+// leastPresigned is the part size in bytes for signed URLs, unless larger parts are needed.
 const leastPresigned = 16 << 20
 
-// PresignedPartSize is that of all parts but the last: as many as there are URLs
-// must do.
+// PresignedPartSize returns the size of all parts but the last. The content must fit in as many
+// parts as there are URLs.
 func (s *Spec) PresignedPartSize() int64 {
 	if s.PartSize > 0 {
 		return s.PartSize

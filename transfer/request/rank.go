@@ -14,7 +14,7 @@ func Offset(p Priority) time.Duration {
 	return 10 * time.Minute
 }
 
-// Rank returns the key for the order of waiting transfers: the earliest runs first. High priority
-// precedes transfers of any age. Low priority counts as the default priority of a transfer that
-// was created 20 minutes later.
+// Rank returns the sort key of a waiting transfer; the earliest key runs first. A high-priority
+// transfer precedes transfers of any age. A low-priority transfer ranks like a default-priority
+// transfer created 20 minutes later.
 func Rank(p Priority, created time.Time) time.Time { return created.Add(Offset(p)) }

@@ -5,9 +5,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// CheckReplacement checks that a URL from [locator.NormalizeReplacement] can take the place of the
-// source of a download or the destination of an upload: a new transfer could have it with the same
-// options.
+// CheckReplacement checks that a URL from [locator.NormalizeReplacement] can replace the source of
+// a download or the destination of an upload. The URL must be valid for a new transfer with the
+// same options.
 func CheckReplacement(s Spec, url string) *errcode.Error {
 	scheme := locator.SchemeOf(url)
 	switch {

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// WithOptionsOf returns an upload with those options of another spec that may change while it has a
-// session: all that do not decide what the server gets, or by which protocol.
+// WithOptionsOf returns the upload s with those options of o that may change during a session.
+// These are all options that affect neither the content that the server receives nor the protocol.
 func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out := *s
 	out.RateLimit, out.RateSchedule, out.Connections = o.RateLimit, o.RateSchedule, o.Connections

@@ -49,12 +49,11 @@ const (
 	CostAlways           CostPolicy = "ALWAYS"
 )
 
-// Spec is what a user asked for. It does not change while the transfer lives,
-// except through the update commands. Everything in it is secret until proven
-// otherwise: URLs carry tokens and headers carry credentials.
+// Spec is the user's specification of a transfer. Only the update commands change it. Treat
+// everything in it as secret by default, because URLs carry tokens and headers carry credentials.
 //
-// A field with the tag "option" is copied to and from the field of that name in the Transfer of
-// the API and in the Spec of the record. Such a field is shown and stored in the clear.
+// A field with the tag "option" is copied to and from the field of that name in the Transfer of the
+// API and in the Spec of the record. Such a field is shown and stored in the clear.
 type Spec struct {
 	// ID, Group and CompletionGroup are plain in a request and a template, and qualified in a transfer;
 	// see [Spec.In].
@@ -64,13 +63,13 @@ type Spec struct {
 	// same content, tried in order. The source of a form is "".
 	Source  string
 	Mirrors []string
-	// Destination is file:///abs/path or s3://bucket/key; of an upload, a
-	// canonical URL.
+	// Destination is file:///abs/path or s3://bucket/key for a download, and a canonical URL for an
+	// upload.
 	Destination string
 	// SourceAccount and DestinationAccount select the server and the credentials of each end.
 	SourceAccount, DestinationAccount remote.Account
-	// Method is the HTTP method. When empty it is GET, of an upload PUT, or POST
-	// for a form and remote.ProtocolPost.
+	// Method is the HTTP method. The default is GET for a download and PUT for an upload, or POST
+	// for a form and for remote.ProtocolPost.
 	Method string
 	// Headers and Network are for the server of [Spec.RemoteURL].
 	Headers []remote.Header
@@ -79,14 +78,14 @@ type Spec struct {
 	SourceHeaders []remote.Header
 	SourceNetwork remote.Network
 	Body          []byte
-	// ContinueFrom is where another program has left the first bytes of the content:
-	// file:// or s3://, or "". It may be the destination, which is then replaced.
+	// ContinueFrom is the file:// or s3:// URL of the first bytes of the content, which another
+	// program has downloaded, or "". It may be the destination, which is then replaced.
 	ContinueFrom string
 	// Previous is the location of the version that the result supersedes, if that is not the
 	// destination; "" for none. Warm sets that keep several versions set it.
 	Previous string
-	// Site names the server of its places in S3, as the store does; "" for none, and in
-	// records of earlier versions.
+	// Site identifies the server of the transfer's S3 locations, in the form that the store uses.
+	// It is "" if there are none, and in records of earlier versions.
 	Site string
 	// Settings identifies the settings of the command that created the transfer. It is zero on a
 	// service and in records of earlier versions.
@@ -97,15 +96,15 @@ type Spec struct {
 	Declared content.Checksum
 	// WantSHA256 asks for the digest to be computed even if none is declared.
 	WantSHA256 bool
-	// RemoteTime gives the result the time of the content at the source.
+	// RemoteTime gives the result the modification time of the source.
 	RemoteTime bool `option:"remote_time"`
-	// RandomAccess: what readers of the content wait for is fetched first.
+	// RandomAccess fetches first the ranges that readers of the content are waiting for.
 	RandomAccess bool `option:"random_access"`
-	// NoShare: nothing is taken from other transfers of the same URL.
+	// NoShare prevents copying bytes from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
 	// IgnoreSize accepts a source that is appended to while it is read.
 	IgnoreSize bool `option:"ignore_size"`
-	// ObjectHeaders are what a result in S3 is stored with.
+	// ObjectHeaders are the headers that a result in S3 is stored with.
 	ObjectHeaders []remote.Header
 	// Size is the declared size in bytes, or content.UnknownSize.
 	Size     int64
@@ -116,19 +115,21 @@ type Spec struct {
 	PartSize int64 `option:"part_size"`
 	// Connections bounds the connections of this transfer, 0 for automatic.
 	Connections int `option:"connections"`
-	// RateLimit is in bytes a second, 0 for none.
+	// RateLimit is in bytes per second; 0 means no limit.
 	RateLimit int64
-	// RateSchedule has rates by time in place of RateLimit, "" for none. Package link reads it.
+	// RateSchedule is a schedule of rates that is used instead of RateLimit, or "". Package link
+	// parses it.
 	RateSchedule string `option:"limit_rate_schedule"`
-	// TotalRate is a rate or a schedule, as link.ParseTimetable reads it, for the sum of the
-	// namespace's transfers with the same TotalRate and TotalRateKey; "" for none.
+	// TotalRate limits the combined rate of the namespace's transfers with the same TotalRate and
+	// TotalRateKey. It is a rate or a schedule in the format of link.ParseTimetable, or "" for no
+	// limit.
 	TotalRate    string `option:"total_rate"`
 	TotalRateKey string `option:"total_rate_key"`
-	// Start is when it may run at the earliest, zero for at once.
+	// Start is the earliest time at which the transfer may run; zero means immediately.
 	Start time.Time
-	// WhileAttached: it runs only while a client follows it.
+	// WhileAttached means that the transfer runs only while a client follows it.
 	WhileAttached bool `option:"while_attached"`
-	// Retries is how many tries in a row may fail without progress.
+	// Retries is how many consecutive attempts may fail without progress.
 	Retries int
 	// Recoverable are the HTTP statuses that pause the transfer instead of
 	// failing it.
@@ -138,20 +139,20 @@ type Spec struct {
 	Group string `option:"group"`
 	// CompletionGroup is the completion group that waits for the transfer; "" for none.
 	CompletionGroup string `option:"completion_group"`
-	// Resolver is asked for another URL or headers when a recoverable status has
-	// paused the transfer; its URL is empty for none.
+	// Resolver is asked for a new URL or new headers when a recoverable status has paused the
+	// transfer. An empty URL means no resolver.
 	Resolver Webhook
-	// AttentionTTL is how long it then waits before it fails.
+	// AttentionTTL is how long a transfer waits for attention before it fails.
 	AttentionTTL time.Duration
-	// BodySource is where the request's body lies in place of Body: file:// or
-	// s3://. BodyPin is what it must be.
+	// BodySource is the file:// or s3:// URL of the request body, as an alternative to Body.
+	// BodyPin is the version that it must have.
 	BodySource    string
 	BodyPin       Pin
 	Notifications []Notification
-	// Outgoing belongs to uploads.
+	// Outgoing has the options that apply only to uploads.
 	Outgoing Outgoing
-	// Traceparent names the trace that it belongs to, as W3C Trace Context writes it; "" for
-	// none.
+	// Traceparent identifies the trace of the transfer, in the format of W3C Trace Context, or is
+	// "".
 	Traceparent string
 	// CreatedBy is the name of the authenticated caller who created the transfer, or "".
 	CreatedBy string
@@ -173,7 +174,7 @@ func (s *Spec) HasRateLimit() bool { return s.HasOwnRate() || s.TotalRate != "" 
 // HasOwnRate reports whether the transfer has a rate limit of its own, now or at other times.
 func (s *Spec) HasOwnRate() bool { return s.RateLimit > 0 || s.RateSchedule != "" }
 
-// HasChecksum reports whether a digest is declared, so that wrong content is found in the end.
+// HasChecksum reports whether a digest is declared, so that wrong content is eventually detected.
 func (s *Spec) HasChecksum() bool { return s.SHA256 != "" || s.Declared != (content.Checksum{}) }
 
 // Checksums returns the declared digests.
@@ -204,7 +205,7 @@ func (s *Spec) ContinuesDestination() bool {
 // Replaces reports whether the result may replace an existing object.
 func (s *Spec) Replaces() bool { return s.IfExists == IfExistsOverwrite || s.ContinuesDestination() }
 
-// Webhook is an endpoint that takes signed requests.
+// Webhook is an endpoint that accepts signed requests.
 type Webhook struct {
 	// URL is canonical; Secret is "whsec_" and Base64.
 	URL, Secret string
@@ -224,8 +225,8 @@ type Notification struct {
 	// Success and Failure are texts with variables in braces; an empty one is
 	// not sent.
 	Success, Failure string
-	// Tag lets messages replace each other; TTL is how long one is of interest,
-	// 0 for ever.
+	// Messages with the same Tag replace each other. TTL is how long a message stays relevant; 0
+	// means forever.
 	Tag string
 	TTL time.Duration
 }

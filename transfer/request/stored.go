@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// fetchIntoStore makes a download of an upload of what is in a store to an object:
-// the node fetches it, as it does from a server.
+// fetchIntoStore turns an upload from a store to an S3 object into a download, so that the node
+// fetches the source as it would from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
 	if s.Direction != Upload || !locator.SchemeOf(s.Source).IsStore() || !locator.SchemeOf(s.Destination).HasBuckets() {
 		return nil
@@ -23,7 +23,7 @@ func fetchIntoStore(s *Spec) *errcode.Error {
 	return nil
 }
 
-// checkStoredSource refuses what would have no effect on a source in a store.
+// checkStoredSource refuses options that would have no effect on a source in a store.
 func checkStoredSource(s *Spec) *errcode.Error {
 	if s.Direction != Download || !locator.SchemeOf(s.Source).IsStore() {
 		return nil

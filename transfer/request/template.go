@@ -8,10 +8,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// ExpandTemplate replaces {name} by the value of that name, in one pass: braces
-// in values mean nothing. A brace that belongs to no such variable is refused
-// with template.invalid, which names the field and what may stand in braces,
-// never the text.
+// ExpandTemplate replaces each {name} with the value of that name. It makes one pass, so braces in
+// values are not expanded. A brace that is not part of a known variable fails with
+// template.invalid. The error names the field and the allowed variables, but never quotes the text.
 func ExpandTemplate(text, field string, values map[string]string) (string, *errcode.Error) {
 	var out strings.Builder
 	for rest := text; ; {

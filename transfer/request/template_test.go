@@ -25,8 +25,8 @@ func TestExpandTemplate(t *testing.T) {
 	}
 }
 
-// A template is taken only if every brace in it is part of a variable, and
-// what comes out then holds a brace only where a value has one.
+// A template is accepted only if every brace in it is part of a variable. All braces in the result
+// then come from values.
 func FuzzExpandTemplate(f *testing.F) {
 	for _, seed := range []string{"{id}", "a{id}b{name}", "{{id}}", "}{", "{id"} {
 		f.Add(seed)

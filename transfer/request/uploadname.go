@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// checkName wants a relative path without surprises, and a destination below which it
-// can lie.
+// checkName requires the name to be a plain relative path, and the destination to be a folder that
+// can contain it.
 func checkName(s *Spec) *errcode.Error {
 	name := s.Outgoing.Name
 	folder, _, _ := strings.Cut(s.Destination, "?")

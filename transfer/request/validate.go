@@ -21,10 +21,11 @@ const LeastRate = 1 << 10
 // MaxMirrors is the number of mirrors that a download may have.
 const MaxMirrors = 255
 
-// maxMirrorBytes bounds the URLs of all mirrors together, which each write of a record repeats.
+// maxMirrorBytes limits the total size of the mirror URLs, which are part of every write of a
+// record.
 const maxMirrorBytes = 128 << 10
 
-// Bounds of a Spec. Bytes unless said otherwise.
+// Limits of a Spec, in bytes unless noted otherwise.
 const (
 	maxMethod      = 32
 	maxBody        = 1 << 20
@@ -38,9 +39,9 @@ const (
 	maxLabelValue  = 256
 )
 
-// Normalize checks a Spec and returns it in its canonical form, with defaults
-// filled in; two requests mean the same when theirs are equal. It does not
-// change its argument. The error names the field, never a secret value.
+// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. Two
+// requests are equivalent if their canonical forms are equal. Normalize does not change its
+// argument. The error names the field, never a secret value.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	for _, step := range [...]func(*Spec) *errcode.Error{
 		normalizeID, normalizeEnums, fetchIntoStore, normalizeEnds, normalizeAccounts, checkStoredSource, checkFileServer, normalizeOutgoing, normalizeSourceEnd, normalizeRequest, checkNetwork,
@@ -72,8 +73,7 @@ func normalizeEnums(s *Spec) *errcode.Error {
 	return nil
 }
 
-// oneOf reports whether a word is among those allowed; an empty one becomes the
-// first of them.
+// oneOf reports whether a word is allowed. It sets an empty word to the first allowed word.
 func oneOf[T ~string](word *T, allowed ...T) bool {
 	if *word == "" {
 		*word = allowed[0]
@@ -118,7 +118,7 @@ func normalizeAccounts(s *Spec) (e *errcode.Error) {
 	return e
 }
 
-// normalizeRequest checks what the HTTP request is made of.
+// normalizeRequest checks the fields that make up the HTTP request.
 func normalizeRequest(s *Spec) *errcode.Error {
 	if s.Method == "" {
 		s.Method = "GET"

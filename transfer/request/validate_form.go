@@ -11,9 +11,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Bounds of a form. Bytes unless said otherwise.
+// Limits of a form, in bytes unless noted otherwise.
 const (
-	// maxFormParts and maxPartHeaders are numbers.
+	// maxFormParts and maxPartHeaders are counts.
 	maxFormParts   = 1000
 	maxPartHeaders = 16
 	maxBoundary    = 70
@@ -22,11 +22,11 @@ const (
 	maxFormText = 1 << 20
 )
 
-// formField is what errors of a form name.
+// formField is the field name in errors about a form.
 const formField = "upload.form"
 
-// normalizeForm checks a form and brings its sources and headers into canonical
-// form. Errors name the part by its place, from 1 on, never what it holds.
+// normalizeForm checks a form and brings its sources and headers into canonical form. Errors
+// identify a part by its position, starting at 1, and never quote its content.
 func normalizeForm(s *Spec) *errcode.Error {
 	f := &s.Outgoing.Form
 	if len(f.Parts) == 0 {
@@ -60,7 +60,7 @@ func normalizeForm(s *Spec) *errcode.Error {
 	return nil
 }
 
-// validBoundary follows RFC 2046, section 5.1.1. An empty one is made later.
+// validBoundary follows RFC 2046, section 5.1.1. An empty boundary is generated later.
 func validBoundary(b string) bool {
 	return len(b) <= maxBoundary && chars.Only(b, "'()+_,-./:=? ") && !strings.HasSuffix(b, " ")
 }
@@ -101,8 +101,8 @@ func validPartName(name string) bool {
 	return len(name) <= maxPartName && utf8.ValidString(name) && !strings.ContainsFunc(name, chars.Unprintable)
 }
 
-// normalizeHeaders refuses what the form says itself, besides what no request may
-// have.
+// normalizeHeaders refuses the headers that the form sets itself, and the headers that no request
+// may have.
 func (p *FormPart) normalizeHeaders(number int) *errcode.Error {
 	if len(p.Headers) > maxPartHeaders {
 		return errcode.Invalid(errcode.Form, formField, "part %d has more than %d headers", number, maxPartHeaders)

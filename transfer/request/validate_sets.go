@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// What belongs to a transfer besides the request: its sets, whom it asks for
-// attention, whom it tells of its end.
+// Validation of the settings beyond the HTTP request: a transfer's groups, its resolver and its
+// notifications.
 
 // Bounds of the time that a transfer may wait for attention.
 const (
@@ -17,8 +17,8 @@ const (
 	mostAttention  = 90 * 24 * time.Hour
 )
 
-// DefaultAttentionTTL is how long a transfer that a declared status has paused
-// waits for attention, when its Spec does not say.
+// DefaultAttentionTTL is how long a transfer that is paused by a recoverable status waits for
+// attention, unless its Spec sets a different time.
 const DefaultAttentionTTL = 7 * 24 * time.Hour
 
 // CheckGroupName returns an error unless a transfer group may have this name, by the rules
@@ -30,8 +30,8 @@ func CheckGroupName(name, field string) *errcode.Error {
 	return nil
 }
 
-// CheckCompletionID returns an error unless a completion group may have this id: no dot is
-// allowed, because names of other things are made of it with one.
+// CheckCompletionID returns an error unless a completion group may have this id. Dots are not
+// allowed, because other names are built from the id with a dot as separator.
 func CheckCompletionID(id, field string) *errcode.Error {
 	if err := CheckGroupName(id, field); err != nil {
 		return err
@@ -42,8 +42,8 @@ func CheckCompletionID(id, field string) *errcode.Error {
 	return nil
 }
 
-// checkBodySource checks a body that lies somewhere else, and brings its place
-// into canonical form. What it is there is pinned by whoever has the store.
+// checkBodySource checks the location of a stored request body, and brings it into canonical form.
+// The code that has access to the store pins the version.
 func checkBodySource(s *Spec) *errcode.Error {
 	if len(s.Body) > 0 {
 		return errcode.Invalid(errcode.Body, "bodySource", "pass the body or its location, not both")
@@ -58,7 +58,7 @@ func checkBodySource(s *Spec) *errcode.Error {
 	return err
 }
 
-// checkContinueFrom brings the place of the first bytes into canonical form.
+// checkContinueFrom brings Spec.ContinueFrom into canonical form.
 func checkContinueFrom(s *Spec) *errcode.Error {
 	if s.ContinueFrom == "" {
 		return nil

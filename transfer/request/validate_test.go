@@ -210,7 +210,7 @@ func TestDeriveID(t *testing.T) {
 	if len(distinct) != len(ids) {
 		t.Errorf("ids collide: %v", slices.Sorted(maps.Keys(distinct)))
 	}
-	// Ids of transfers that exist must be found again by later versions.
+	// Later versions must derive the same ids, to find existing transfers.
 	if want := "tgrcz2omgprvjlxwfzulossv4dy"; ids[0] != want {
 		t.Errorf("the id is not stable: %s, want %s", ids[0], want)
 	}

@@ -11,26 +11,26 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Bounds of an upload's Spec. Bytes unless said otherwise.
+// Limits of an upload's Spec, in bytes unless noted otherwise.
 const (
 	maxIdempotencyKey = 255
-	// maxAllowedHosts is how many other servers may get content, in number.
+	// maxAllowedHosts is the maximum number of other servers that may receive content.
 	maxAllowedHosts = 16
-	// maxPartURLs is how many signed URLs a request may bring, in number.
+	// maxPartURLs is the maximum number of signed URLs in a request.
 	maxPartURLs = 1000
-	// partStepGCS is what the size of a request must be a multiple of at Google
-	// Cloud Storage.
+	// partStepGCS is the granularity of request sizes at Google Cloud Storage: each size must be a
+	// multiple of it.
 	partStepGCS = 256 << 10
 )
 
-// partToken stands in a template where the number of a part belongs;
-// partTokenEscaped is how some write it.
+// partToken is the placeholder for the part number in a URL template. partTokenEscaped is its
+// percent-encoded form.
 const (
 	partToken        = "{part}"
 	partTokenEscaped = "%7Bpart%7D"
 )
 
-// normalizeOutgoing checks what belongs to uploads alone, or to downloads alone.
+// normalizeOutgoing checks the fields that apply only to uploads or only to downloads.
 func normalizeOutgoing(s *Spec) *errcode.Error {
 	if s.Direction != Upload {
 		o := s.Outgoing
@@ -70,7 +70,7 @@ func normalizeUploadEnds(s *Spec) *errcode.Error {
 	return err
 }
 
-// refuseDownloadFields refuses what would have no effect.
+// refuseDownloadFields refuses fields that would have no effect on an upload.
 func refuseDownloadFields(s *Spec) *errcode.Error {
 	switch {
 	case s.IfExists != IfExistsFail && !locator.SchemeOf(s.Destination).ServesFiles():
@@ -89,8 +89,8 @@ func refuseDownloadFields(s *Spec) *errcode.Error {
 	return nil
 }
 
-// normalizeProtocol makes protocol and method go together. Only what one PUT of
-// one source could be leaves the choice to the server.
+// normalizeProtocol makes the protocol and the method consistent. The protocol stays automatic only
+// for a PUT of a single source.
 func normalizeProtocol(s *Spec) *errcode.Error {
 	o := &s.Outgoing
 	if !oneOf(&o.Protocol, remote.Protocols...) {
@@ -136,7 +136,8 @@ func protocolNames() []string {
 	return names
 }
 
-// checkUploadPartSize adds to checkNumbers what the protocols want.
+// checkUploadPartSize checks the part size against the protocol's requirements, in addition to
+// checkNumbers.
 func checkUploadPartSize(s *Spec) *errcode.Error {
 	switch p := s.Outgoing.Protocol; {
 	case s.PartSize == 0:
@@ -157,8 +158,8 @@ func checkIdempotencyKey(s *Spec) *errcode.Error {
 	return nil
 }
 
-// normalizeAllowedHosts makes origins of what is written like the URL of a server,
-// with the destination's scheme where it has none.
+// normalizeAllowedHosts converts the URLs of servers to origins. A URL without a scheme gets the
+// destination's scheme.
 func normalizeAllowedHosts(s *Spec) *errcode.Error {
 	const field = "upload.allowedHosts"
 	if len(s.Outgoing.AllowedHosts) > maxAllowedHosts {
@@ -217,7 +218,7 @@ func normalizePresigned(s *Spec) *errcode.Error {
 	return nil
 }
 
-// CheckPartToken refuses a destination at which all parts would have one URL.
+// CheckPartToken refuses a destination at which all parts would have the same URL.
 func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
 	if o.Protocol == remote.ProtocolS3 && len(o.Presigned.PartURLs) == 0 && !strings.Contains(destination, partToken) {
 		return errcode.Invalid(errcode.Presigned, "upload.presigned", "there are no URLs for parts, and the destination's URL has no %s", partToken)
@@ -225,7 +226,7 @@ func CheckPartToken(o *Outgoing, destination string) *errcode.Error {
 	return nil
 }
 
-// TargetURL is the form in which a URL is kept as that of an upload.
+// TargetURL returns url in the form in which it is stored as the destination of an upload.
 func (s *Spec) TargetURL(url string) string {
 	if s.Outgoing.Protocol != remote.ProtocolS3 {
 		return url
@@ -233,8 +234,8 @@ func (s *Spec) TargetURL(url string) string {
 	return strings.NewReplacer(partTokenEscaped, partToken, strings.ToLower(partTokenEscaped), partToken).Replace(url)
 }
 
-// CheckPresigned returns an error unless the signed URLs suffice, once the pins say how
-// long the content is. It fails with presigned.invalid.
+// CheckPresigned returns an error unless the signed URLs suffice for the content, whose length must
+// already be pinned. It fails with presigned.invalid.
 func CheckPresigned(s *Spec) *errcode.Error {
 	if s.Outgoing.Protocol != remote.ProtocolS3 {
 		return nil
@@ -253,8 +254,8 @@ func CheckPresigned(s *Spec) *errcode.Error {
 	return nil
 }
 
-// CheckUploadHeaders refuses headers that the protocols of uploads are made of;
-// the others are those of remote.NormalizeHeaders.
+// CheckUploadHeaders refuses the headers that upload protocols set themselves.
+// remote.NormalizeHeaders checks all other headers.
 func CheckUploadHeaders(headers []remote.Header, form bool) *errcode.Error {
 	for _, h := range headers {
 		name := strings.ToLower(h.Name)

@@ -11,15 +11,15 @@ import (
 // SecretPrefix begins the secret of a webhook (Standard Webhooks).
 const SecretPrefix = "whsec_"
 
-// Bounds of a webhook's key in bytes: fewer can be guessed, more add nothing to
-// HMAC-SHA256.
+// Limits of a webhook's key in bytes. A shorter key can be guessed, and a longer key adds nothing
+// to HMAC-SHA256.
 const (
 	leastSecret = 24
 	mostSecret  = 64
 )
 
-// NormalizeWebhook checks a receiver of signed requests and brings its URL into
-// canonical form. Field is what errors name; they never hold URL or secret.
+// NormalizeWebhook checks a receiver of signed requests and brings its URL into canonical form.
+// Errors name the field, and never contain the URL or the secret.
 func NormalizeWebhook(w Webhook, field string) (Webhook, *errcode.Error) {
 	canonical, err := locator.NormalizeURL(w.URL, field+".url")
 	if err != nil {
@@ -31,11 +31,11 @@ func NormalizeWebhook(w Webhook, field string) (Webhook, *errcode.Error) {
 	return Webhook{URL: canonical, Secret: w.Secret}, nil
 }
 
-// ParseSecret returns the key that a secret of the form "whsec_" and Base64
-// holds, 24 to 64 bytes. It fails with secret.invalid.
+// ParseSecret returns the key in a secret, which is "whsec_" followed by the Base64 of 24 to 64
+// bytes. It fails with secret.invalid.
 func ParseSecret(secret, field string) ([]byte, *errcode.Error) {
 	encoded, prefixed := strings.CutPrefix(secret, SecretPrefix)
-	// The decoder passes over line ends.
+	// The decoder ignores newlines.
 	if !prefixed || strings.ContainsAny(encoded, "\r\n") {
 		return nil, secretInvalid(field)
 	}

@@ -100,7 +100,8 @@ func clockAt(t time.Time, zone *time.Location) time.Time {
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// firstReached returns the first moment at which a clock in zone shows reading or jumps past it.
+// firstReached returns the first moment at which a clock in zone shows the given reading, or jumps
+// past it.
 func firstReached(reading time.Time, zone *time.Location) time.Time {
 	withOffsetOf := func(t time.Time) time.Time { return reading.Add(t.Sub(clockAt(t, zone))) }
 	early, late := withOffsetOf(reading.AddDate(0, 0, -1)), withOffsetOf(reading.AddDate(0, 0, 1))

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Limits of the history: attempts, and bytes of output of each.
+// Limits of the history: the number of attempts, and the bytes of output per attempt.
 const (
 	maxHistory = 20
 	maxOutput  = 4 << 10
@@ -19,10 +19,10 @@ func New(id string, spec Spec, now time.Time) State {
 	return State{ID: id, Spec: spec, Phase: PhasePending, Created: now, Updated: now}
 }
 
-// Apply decides what a task does next. It takes the state and an event and returns the new state
-// and the effects to carry out, in order. The given state must not be used afterwards.
+// Apply decides what a task does next. Given the state and an event, it returns the new state and
+// the effects to execute, in order. The given state must not be used afterwards.
 //
-// Only an Update can be refused, if the task is no webhook. Events that do not fit the phase are
+// Only an Update of a task that is not a webhook is refused. Events that do not fit the phase are
 // ignored.
 func Apply(s State, ev Event, c Context) (State, []Effect, *errcode.Error) {
 	m := &machine{State: s, c: c}
@@ -73,13 +73,13 @@ func (m *machine) onRecovered() {
 	}
 }
 
-// unknownOutcome returns the error of an attempt without a known outcome. Only commands have
-// those.
+// unknownOutcome returns the error of an attempt without a known outcome. Only commands have such
+// attempts.
 func (m *machine) unknownOutcome(message string) *errcode.Error {
 	return &errcode.Error{Code: errcode.ExecFailed, Op: "run", Subject: m.Spec.Command, Message: message}
 }
 
-// onDue starts an attempt, or waits until it is time.
+// onDue starts an attempt, or waits until the attempt is due.
 func (m *machine) onDue() {
 	switch {
 	case m.Phase != PhasePending:
@@ -143,9 +143,9 @@ func (m *machine) failed(a Attempt) {
 	m.do(Wait{Until: m.NotBefore})
 }
 
-// onInterrupted undoes the attempt, because the receiver did not cause its end: the next owner
-// repeats it at once. An attempt to run a command stays in the history, and the next one has a new
-// number.
+// onInterrupted undoes the attempt, because the receiver did not cause it to end. The next owner
+// repeats it immediately. An attempt to run a command stays in the history, and the next attempt
+// has a new number.
 func (m *machine) onInterrupted(ev Interrupted) {
 	if m.Phase != PhaseRunning || ev.Number != m.Attempts {
 		return
@@ -164,7 +164,8 @@ func (m *machine) onInterrupted(ev Interrupted) {
 	m.persist()
 }
 
-// onRedeliver starts a new plan under the same id, or the next attempt of the current plan now.
+// onRedeliver starts a new plan under the same id, or immediately starts the next attempt of the
+// current plan.
 func (m *machine) onRedeliver() {
 	switch {
 	case m.Phase == PhasePending:
@@ -183,8 +184,8 @@ func (m *machine) restartPlan() {
 		m.begin()
 		return
 	}
-	// The attempt does not start in this call: its state is recorded, and no record says that a
-	// request is running.
+	// Do not start the attempt in this call: the state is about to be recorded, and a record never
+	// shows a request as running.
 	m.persist()
 	m.do(Wait{Until: m.c.Now})
 }

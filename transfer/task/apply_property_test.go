@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// simulation carries out the effects of Apply, with random crashes.
+// simulation executes the effects of Apply, with random crashes.
 type simulation struct {
 	t             *rapid.T
 	now           time.Time
@@ -176,8 +176,8 @@ func (w *simulation) deliver(a Attempt) {
 	w.apply(Delivered{Number: w.state.Attempts, Attempt: a})
 }
 
-// Whatever fails and whenever the owner crashes, a task keeps to its plan, limits its writes and
-// reports its end.
+// Under any failures and owner crashes, a task follows its plan, limits its writes and reports its
+// end.
 func TestRandomEvents(t *testing.T) {
 	for range 8 {
 		rapid.Check(t, func(t *rapid.T) {
@@ -192,7 +192,7 @@ func TestRandomEvents(t *testing.T) {
 			for range rapid.IntRange(1, 120).Draw(t, "steps") {
 				w.step()
 			}
-			// Without faults it ends by itself.
+			// Without faults the task ends on its own.
 			for range 100 {
 				w.now = w.now.Add(30 * time.Hour)
 				w.apply(Due{})

@@ -13,8 +13,8 @@ func (m *machine) append(a Attempt) {
 	m.History = m.History[max(len(m.History)-maxHistory, 0):]
 }
 
-// recordOutcome adds the outcome of an attempt to the history. It replaces the entry of its start,
-// if there is one.
+// recordOutcome adds the outcome of an attempt to the history. It replaces the entry for the start
+// of the attempt, if there is one.
 func (m *machine) recordOutcome(a Attempt) {
 	a.Output = cutOutput(a.Output, m.Spec.Kind == Exec)
 	if a.End.IsZero() {
@@ -28,10 +28,10 @@ func (m *machine) recordOutcome(a Attempt) {
 	m.append(a)
 }
 
-// cutOutput truncates an output to its end or its beginning, and replaces control characters and
-// invalid UTF-8.
+// cutOutput truncates output, keeping either its end or its beginning, and replaces control
+// characters and invalid UTF-8.
 func cutOutput(s string, end bool) string {
-	// Cut first: a byte may become three.
+	// Truncate first, because replacing a byte may produce three bytes.
 	if end {
 		s = s[max(len(s)-maxOutput, 0):]
 	} else {

@@ -1,6 +1,6 @@
-// Package task has the state machine of a background task: when it is tried, when it is given up,
-// and what is recorded of its attempts. It is pure, as package transfer is: the caller carries out
-// the attempts.
+// Package task has the state machine of a background task: when it is attempted, when it is
+// abandoned, and what is recorded of its attempts. Like package transfer, it is pure: the caller
+// executes the attempts.
 //
 // # Phases
 //
@@ -14,18 +14,18 @@
 //
 // Cancel leads from PENDING and RUNNING to DEAD_LETTER.
 //
-// A plan is ten attempts in 75.5 hours, or five for a command. Almost all errors are retried,
-// even those that are permanent for a transfer: within three days certificates, names and
-// receivers are repaired.
+// A plan is ten attempts in 75.5 hours, or five for a command. Almost all errors are retried, even
+// those that are permanent for a transfer, because certificates, names and receivers tend to be
+// repaired within three days.
 //
 // # Invariants
 //
 //   - Apply is the only function that changes a State; equal states, events and
 //     contexts give equal results.
 //   - An attempt to run a command is recorded before it starts, so that it counts even if it
-//     crashes its node. Other attempts are recorded only with their outcome: after a crash a
-//     request may be repeated, under the same id. So a task writes at most four records and one
-//     for each attempt.
+//     crashes its node. Other attempts are recorded only with their outcome, so after a crash a
+//     request may be repeated, under the same id. A task therefore writes its record at most four
+//     times, plus once for each attempt.
 //   - SUCCEEDED and DEAD_LETTER are final, except for Redeliver and Update. The transfer or group
 //     that triggered the task gets a report when the task ends, and when an ended task is loaded.
 //   - No error of this package holds a URL's query, a secret or a body.

@@ -11,24 +11,24 @@ type (
 	Recovered struct{}
 	// Due reports that the time of a Wait has come.
 	Due struct{}
-	// Delivered answers Deliver, with its number. Submitted are the ids of the transfers that a
-	// Submit has created so far.
+	// Delivered is the response to the Deliver with the same number. Submitted are the ids of the
+	// transfers that a Submit has created so far.
 	Delivered struct {
 		Number    int
 		Attempt   Attempt
 		Submitted []string
 	}
-	// Interrupted answers Deliver if the attempt was stopped because its node stops or gives the
-	// task away.
+	// Interrupted is the response to Deliver if the attempt was stopped because the node is
+	// stopping or is handing the task over.
 	Interrupted struct {
 		Number  int
 		Attempt Attempt
 	}
-	// Redeliver delivers the task again, or now.
+	// Redeliver delivers an ended task again, or a pending task immediately.
 	Redeliver struct{}
 	// Update changes how the webhook is called. Fields that are set replace those of the task.
 	Update struct{ Spec Spec }
-	// Cancel gives the task up.
+	// Cancel abandons the task.
 	Cancel struct{}
 )
 
@@ -40,9 +40,9 @@ func (Redeliver) event()   {}
 func (Update) event()      {}
 func (Cancel) event()      {}
 
-// Effect is an output of Apply: something the caller must do. Effects are carried out in order;
-// those after a Persist wait until the record is written, and are dropped if another owner has
-// written it.
+// Effect is an output of Apply: an action that the caller must execute. Effects are executed in
+// order. Effects after a Persist wait until the record is written, and are dropped if another owner
+// has written it.
 type Effect interface{ effect() }
 
 // The effects.
@@ -51,7 +51,7 @@ type (
 	Persist struct{}
 	// Deliver starts the attempt with this number. Answered by Delivered or Interrupted.
 	Deliver struct{ Number int }
-	// Stop stops the current attempt. It needs no answer.
+	// Stop stops the current attempt. It needs no response.
 	Stop struct{}
 	// Wait requests Due at a time. A later Wait replaces it.
 	Wait struct{ Until time.Time }

@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// planAttempts is the number of attempts in a plan, and execPlanAttempts that for commands, which
-// cost more than requests.
+// planAttempts is the number of attempts in a plan. execPlanAttempts is the number for commands,
+// which cost more than requests.
 const (
 	planAttempts     = 10
 	execPlanAttempts = 5
@@ -35,14 +35,14 @@ func (k Kind) maxAttempts() int {
 	return planAttempts
 }
 
-// recordsStart reports whether attempts are recorded before they start. Commands are: one that
-// crashes its node must not be repeated for ever. A repeated request is harmless and needs no
-// write.
+// recordsStart reports whether attempts are recorded before they start. That is the case for
+// commands, because a command that crashes its node must not be repeated forever. A repeated
+// request is harmless and needs no write.
 func (k Kind) recordsStart() bool { return k == Exec }
 
-// backoff returns the delay after the given number of failed attempts. A receiver can ask for a
-// longer delay, up to a day, but not for a shorter one, which would use up the attempts before it
-// is repaired.
+// backoff returns the delay after the given number of failed attempts. A receiver can request a
+// longer delay, up to a day. It cannot request a shorter delay, which would use up the attempts
+// before the receiver is repaired.
 func backoff(failed int, asked time.Duration, random float64) time.Duration {
 	wait := backoffs[min(failed, planAttempts-1)]
 	wait += time.Duration((2*random - 1) * jitter * float64(wait))
@@ -57,7 +57,7 @@ func isPermanent(k Kind, err *errcode.Error) bool {
 	case err.Code == errcode.WebhookGone:
 		return true
 	case k == Submit && err.Code.Class() == errcode.Refused:
-		// These two are over when other transfers end.
+		// These two errors go away when other transfers end.
 		return err.Code != errcode.Quota && err.Code != errcode.DestBusy
 	}
 	return false

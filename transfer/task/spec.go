@@ -16,9 +16,9 @@ import (
 // maxText is the maximum length of a notification in bytes, with variables filled in.
 const maxText = 4 << 10
 
-// Normalize checks a Spec and returns it in its canonical form, in which fields of other kinds are
-// empty. The error names the field, never a secret value. The variables of Text were filled in
-// before (see request.Notice), so braces have no meaning.
+// Normalize checks a Spec and returns it in its canonical form, in which the fields for other kinds
+// are empty. The error names the field, never a secret value. The variables in Text have already
+// been expanded (see request.Notice), so braces have no special meaning.
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	n := Spec{Kind: s.Kind}
 	switch s.Kind {
@@ -101,7 +101,8 @@ func checkNotification(s Spec) *errcode.Error {
 	return checkName(s.Channel, "channel", errcode.Channel)
 }
 
-// checkName checks the syntax of a name from the node's configuration, not whether it exists.
+// checkName checks the syntax of a name from the node's configuration. It does not check that the
+// name exists.
 func checkName(name, field string, code errcode.Code) *errcode.Error {
 	if request.CheckID(name) == nil {
 		return nil
@@ -120,8 +121,8 @@ func NewSecret(random []byte) string {
 	return request.SecretPrefix + base64.StdEncoding.EncodeToString(random)
 }
 
-// Target returns the receiver of a task without secrets: a masked URL, the name of a
-// command, or a channel.
+// Target describes the receiver of a task without revealing secrets. It returns a masked URL, the
+// name of a command, or a channel.
 func (s Spec) Target() string {
 	switch s.Kind {
 	case Webhook:

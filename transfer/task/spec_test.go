@@ -26,7 +26,7 @@ func template() *request.Spec {
 
 func hook(h Hook) Spec { return Spec{Kind: Webhook, URL: "https://h/", Secret: secret, Hook: h} }
 
-// Fields that an update leaves out are neither required nor changed.
+// Fields that an update omits are neither required nor changed.
 func TestNormalizeUpdate(t *testing.T) {
 	for name, in := range map[string]Spec{
 		"url":     {Kind: Webhook, URL: "https://other/"},

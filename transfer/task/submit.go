@@ -44,10 +44,10 @@ func (v Vars) values() map[string]string {
 	return map[string]string{"id": v.ID, "name": v.Name, "destination": v.Destination, "group": v.Group, "task": v.Task}
 }
 
-// Expand returns the transfer for one member of a group: the variables in source, mirrors,
-// destination, label values and group of the template are replaced, the id is derived from task
-// and member, and the result is normalized. In URLs of servers values are percent-encoded, so that
-// each stays one segment or one parameter; elsewhere they are used unchanged, and refused if the result
+// Expand returns the transfer for one member of a group. It replaces the variables in the
+// template's source, mirrors, destination, label values and group, derives the id from the task and
+// the member, and normalizes the result. In server URLs, values are percent-encoded, so that each
+// stays one segment or one parameter. Elsewhere they are used unchanged, and refused if the result
 // is invalid.
 //
 // It fails with template.invalid or an error of request.Normalize.
@@ -100,7 +100,7 @@ func (e *expander) expandURL(text, field string) string {
 		authority = authority[:i]
 	}
 	if strings.ContainsAny(authority, "{}") && e.err == nil {
-		// The name of a file must not choose the server.
+		// The name of a file must not be able to select the server.
 		e.err = invalid(errcode.Template, field, "the host of a URL takes no variables")
 	}
 	encoded := make(map[string]string, len(e.values))

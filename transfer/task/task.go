@@ -20,7 +20,7 @@ const (
 	Notification Kind = "NOTIFICATION"
 )
 
-// Spec is what a task does. It may have credentials.
+// Spec describes the action of a task. It may contain credentials.
 type Spec struct {
 	Kind Kind
 	// URL and Secret are those of a Webhook. URL is canonical, Secret has the form whsec_….
@@ -31,8 +31,8 @@ type Spec struct {
 	// Template is used by a Submit to create one transfer for each completed member. It may have
 	// variables, so it is not normalized.
 	Template *request.Spec
-	// Text is the text of a Notification and Channel its receiver; a message replaces earlier ones
-	// with the same Tag, and is not sent after Expires (zero for never).
+	// Text is the text of a Notification, and Channel is its receiver. A message replaces earlier
+	// messages with the same Tag, and is not sent after Expires, unless that is zero.
 	Text, Channel, Tag string
 	Expires            time.Time
 }
@@ -40,13 +40,14 @@ type Spec struct {
 // Format is how the event of a webhook is sent.
 type Format string
 
-// The formats. "" is CloudEvents, and JSON for a receiver that does not take it.
+// The formats. The empty format means CloudEvents, with a fallback to JSON if the receiver does not
+// accept it.
 const (
-	// CloudEvents: the event in its own media type.
+	// CloudEvents sends the event with the CloudEvents media type.
 	CloudEvents Format = "CLOUDEVENTS"
-	// JSON: the same as application/json.
+	// JSON sends the same body with the media type application/json.
 	JSON Format = "JSON"
-	// Binary: the event's data, with all else in headers.
+	// Binary sends the event's data as the body, and its other attributes as headers.
 	Binary Format = "BINARY"
 )
 
@@ -55,14 +56,14 @@ type Hook struct {
 	// Headers are sent with each delivery. They are secret.
 	Headers []remote.Header
 	Format  Format
-	// Summary: the members are left out.
+	// Summary omits the members from the event.
 	Summary bool
 	// Timeout is the limit for one delivery, 0 for the default.
 	Timeout time.Duration
 }
 
-// Fallback returns simpler options for a receiver that has refused a delivery with this status
-// because of its size or media type; false if there are none.
+// Fallback returns simpler options for a receiver whose status shows that it refused a delivery
+// because of the size or media type. It returns false if there are none.
 func (h Hook) Fallback(status int) (Hook, bool) {
 	switch {
 	case status == http.StatusRequestEntityTooLarge && !h.Summary:
@@ -107,7 +108,7 @@ type Attempt struct {
 type State struct {
 	ID   string
 	Spec Spec
-	// CompletionGroup or Transfer has triggered the task.
+	// CompletionGroup or Transfer names the trigger of the task.
 	CompletionGroup, Transfer string
 	Phase                     Phase
 	// Attempts counts all attempts, Planned those of the current plan.
@@ -117,14 +118,14 @@ type State struct {
 	// NotBefore is when a pending task is tried again.
 	NotBefore                  time.Time
 	Created, Updated, Finished time.Time
-	// Err is the error of the last attempt, or why the task was given up.
+	// Err is the error of the last attempt, or why the task was abandoned.
 	Err *errcode.Error
 	// Submitted are the transfers that the task has created.
 	Submitted []string
 }
 
-// OfSync reports whether the task is the webhook or the command at the end of a run of a sync. Its
-// Spec.Tag is then the name of the sync, and its Spec.Text the data of the event.
+// OfSync reports whether the task is the webhook or command that runs at the end of a sync run. In
+// that case Spec.Tag is the name of the sync, and Spec.Text is the data of the event.
 func (s *State) OfSync() bool {
 	return s.Spec.Kind != Notification && s.CompletionGroup == "" && s.Spec.Text != ""
 }

@@ -11,7 +11,8 @@ const (
 
 // MaxDelete is the limit above which deletions wait for approval. The zero value is the default.
 type MaxDelete struct {
-	// Files or Percent of the destination's files is the limit, if not nil.
+	// Files, if not nil, is the limit as a number of files. Percent, if not nil, is the limit as a
+	// percentage of the destination's files.
 	Files   *int64
 	Percent *float64
 	// Off lifts the limit, and allows an empty source.
@@ -28,7 +29,7 @@ type Verdict uint8
 const (
 	// Proceed: the files may be deleted.
 	Proceed Verdict = iota
-	// Refused: the run may be wrong about what the source has. Approval changes nothing.
+	// Refused means that the run's view of the source may be wrong. Approval has no effect.
 	Refused
 	// Held: the deletions wait for approval.
 	Held

@@ -27,11 +27,11 @@ type Version struct {
 	Precision time.Duration
 	// Changed is the status change time of a local file; zero elsewhere.
 	Changed time.Time
-	// ETag is "" if the server reports none. Of a link it is the target.
+	// ETag is "" if the server reports none. For a link, it is the link's target.
 	ETag string
 }
 
-// conclusive reports whether a change of the content changes the version.
+// conclusive reports whether every change of the content would change the version.
 func (v *Version) conclusive() bool {
 	return v.Kind != Regular || v.Size >= 0 && (v.ETag != "" || !v.ModTime.IsZero() && v.Precision <= time.Second)
 }
@@ -76,8 +76,8 @@ const (
 	NoAction Action = iota
 	// Copy writes the destination. If Entry.Destination is nil, Copy replaces nothing.
 	Copy
-	// Stat replaces the listed versions, which are too coarse, and decides again with
-	// [Rules.DecideExactly].
+	// Stat replaces the listed versions, which are too coarse, with exact versions, and decides
+	// again with [Rules.DecideExactly].
 	Stat
 	// Verify compares the content of both files, or the source with Synced.CRC64 if the destination
 	// is unchanged. A difference leads to [Rules.Differs].
@@ -91,7 +91,7 @@ type Outcome uint8
 
 // The outcomes.
 const (
-	// Ignored paths are not part of the run: a filter leaves them out, or only the destination
+	// Ignored paths are not part of the run, because a filter excludes them or only the destination
 	// has them.
 	Ignored Outcome = iota
 	New
@@ -103,7 +103,8 @@ const (
 	Unchanged
 	Deleted
 	Skipped
-	// Vanished: the source was listed, by its server or in Filter.Files, and then missing.
+	// Vanished means that the source was listed, by its server or in Filter.Files, but was then not
+	// found.
 	Vanished
 	Failed
 	outcomes
@@ -120,12 +121,13 @@ type Entry struct {
 	// Synced is nil unless the sync has written or adopted the destination.
 	Synced *Synced
 
-	// Action is pending. Source and Destination are its listed versions; nil for a missing file.
+	// Action is the pending action. Source and Destination are the listed versions, or nil for a
+	// missing file.
 	Action              Action
 	Source, Destination *Version
 
-	// Outcome is the result of run number Run. With a pending Action, Outcome is the result that
-	// success will have. Run is 0 for an outcome that repeats in every run.
+	// Outcome is the result of run number Run. While Action is pending, Outcome is the result if
+	// the action succeeds. Run is 0 for an outcome that repeats in every run.
 	Outcome Outcome
 	Run     int64
 	// Err is the cause of the outcome Failed.
@@ -156,7 +158,7 @@ func clone[T any](p *T) *T {
 	return &c
 }
 
-// Size returns the number of bytes that the entry counts for.
+// Size returns the number of bytes that the entry contributes to the counts.
 func (e *Entry) Size() int64 {
 	switch {
 	case e.Source != nil:
@@ -207,7 +209,8 @@ func (a *Amount) add(b Amount) { a.Files, a.Bytes = a.Files+b.Files, a.Bytes+b.B
 type Counts struct {
 	// Done has the entries without a pending action, by Outcome.
 	Done [outcomes]Amount
-	// Pending are the entries that wait for a batch, Deletable those with the action Delete.
+	// Pending counts the entries that wait for a batch, and Deletable the entries with the action
+	// Delete.
 	Pending, Deletable Amount
 }
 

@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Failure sums up the failures with one error code. Err and Path are those of the first.
+// Failure summarizes the failures with one error code. Err and Path describe the first of them.
 type Failure struct {
 	Err   *errcode.Error
 	Path  string

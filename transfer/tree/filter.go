@@ -10,11 +10,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Filter selects the files of a sync. A path is selected if it matches an include pattern, or there
-// is none, and matches no exclude pattern; the order of patterns does not matter.
+// Filter selects the files of a sync. A path is selected if it matches an include pattern and no
+// exclude pattern. Without include patterns, every path is included. The order of patterns does not
+// matter.
 //
-// Patterns have *, **, ?, [] and {}. A pattern without a slash matches a name at any depth; other
-// patterns start at the root. A pattern that matches a folder matches everything in it, and a
+// Patterns support *, **, ?, [] and {}. A pattern without a slash matches a name at any depth;
+// other patterns start at the root. A pattern that matches a folder matches everything in it, and a
 // trailing slash restricts a pattern to folders.
 type Filter struct {
 	Include, Exclude []string

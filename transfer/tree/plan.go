@@ -12,13 +12,13 @@ import (
 const (
 	// MaxPaths is the largest number of paths in a sync.
 	MaxPaths = 100_000_000
-	// LargeFile is the size in bytes above which a file is a transfer of its own.
+	// LargeFile is the size in bytes above which a file is copied by a separate transfer.
 	LargeFile = 16 << 20
 	// pageEntries is the usual length of a page. A page that follows a page of the index may have
 	// from half to twice that length, so that a change does not shift all later pages.
 	pageEntries = 1000
-	// pageBytes bounds the small files of a page and pageLargeFiles its large files, so that the
-	// batches of a run can be spread evenly.
+	// pageBytes limits the total size of a page's small files, and pageLargeFiles the number of its
+	// large files, so that the batches of a run can be spread evenly.
 	pageBytes      = 64 << 20
 	pageLargeFiles = 32
 	// pageText bounds the paths and ETags of a page in bytes, so that the page can be stored.
@@ -29,20 +29,20 @@ const (
 type Cursor struct {
 	// After is the last path that was decided.
 	After string
-	// Files are the source's paths and the destination's links up to After that begin After, such as
-	// a for a.txt: a later path a/b would collide with them.
+	// Files are the source's paths and the destination's links that are a prefix of After, such as
+	// "a" for "a.txt". A later path such as "a/b" would collide with them.
 	Files []string
 	// Listed counts the selected files up to After, Paths all paths.
 	Listed Listed
 	Paths  int64
 }
 
-// Page is a stretch of a plan.
+// Page is a contiguous part of a plan.
 type Page struct {
 	// Entries are sorted by path. There may be none.
 	Entries []Entry
 	Counts  Counts
-	// Gaps were found since the previous page. A plan that resumes may report a gap again.
+	// Gaps are the gaps found since the previous page. A plan that resumes may report a gap again.
 	Gaps []Gap
 	// Next is where the plan resumes after this page.
 	Next Cursor
@@ -117,7 +117,7 @@ func (p *planner) err() error {
 	return p.index.err
 }
 
-// nextPath returns the least path of the three streams and of the filter's list.
+// nextPath returns the smallest next path among the three streams and the filter's list.
 func (p *planner) nextPath() (path string, found bool) {
 	if len(p.index.rest) > 0 {
 		path, found = p.index.rest[0].Path, true
@@ -178,8 +178,8 @@ func (p *planner) step(path string) bool {
 	return endsOldPage
 }
 
-// fileAbove returns an earlier file of the source whose name a path uses for a folder, or ""
-// after noting the path as a file.
+// fileAbove returns an earlier source file whose name path uses as a folder. If there is none, it
+// records path as a file and returns "".
 func (p *planner) fileAbove(path string) string {
 	files := p.at.Files
 	for len(files) > 0 && !strings.HasPrefix(path, files[len(files)-1]) {

@@ -24,7 +24,7 @@ type file struct {
 
 func (f file) version() Version { return Version{Size: int64(len(f.content)), ModTime: f.at} }
 
-// world carries out plans on two maps.
+// world executes plans on two maps.
 type world struct {
 	source, destination map[string]file
 	index               [][]Entry
@@ -32,7 +32,7 @@ type world struct {
 	limit               MaxDelete
 	// spoil may change the listing of the source.
 	spoil func([]File) []File
-	// restartEvery interrupts the plan after so many pages; 0 for never.
+	// restartEvery is the number of pages after which the plan is interrupted; 0 means never.
 	restartEvery int
 }
 
@@ -235,7 +235,8 @@ func TestDeletionLimits(t *testing.T) {
 	}
 }
 
-// spoilers make a listing fail in a folder, fail for good, repeat itself or lose its order.
+// spoiler returns a function that makes a listing fail in a folder, fail permanently, repeat itself
+// or lose its order.
 func spoiler(r *rand.Rand) func([]File) []File {
 	failure, kind := errcode.Errorf(errcode.ListFailed, "refused"), r.IntN(4)
 	return func(files []File) []File {

@@ -19,7 +19,7 @@ const (
 	CompareVersion Comparison = "VERSION"
 	// CompareChecksum reads the content of files of equal size in every run.
 	CompareChecksum Comparison = "CHECKSUM"
-	// CompareSize takes files of equal size for equal.
+	// CompareSize treats files of equal size as equal.
 	CompareSize Comparison = "SIZE"
 )
 
@@ -44,7 +44,8 @@ const (
 	LinksFollow LinkMode = "FOLLOW"
 )
 
-// settleTime is how old a modification time must be to prove that a later change gets another.
+// settleTime is how old a modification time must be to guarantee that a later change gets a
+// different time.
 const settleTime = time.Minute
 
 // maxName is the longest name in a folder, in bytes.
@@ -58,17 +59,20 @@ type Rules struct {
 	IfExists request.IfExists
 	Delete   DeleteMode
 	Links    LinkMode
-	// Folders: the destination has folders, unlike a bucket, so a file a rules out a file a/b.
+	// Folders means that the destination has real folders, unlike a bucket, so the files "a" and
+	// "a/b" cannot both exist.
 	Folders bool
-	// Hashes: the ETags of the source are hashes of the content, so that another ETag proves a change.
+	// Hashes means that the ETags of the source are hashes of the content, so a different ETag
+	// proves a change.
 	Hashes bool
 	// Run is the number of the run, from 1, and Started is its start.
 	Run     int64
 	Started time.Time
 }
 
-// Decide returns the entry of a path. Each of source, destination and last, the entry of the index,
-// is nil if there is none. The entry is not needed unless keep is true.
+// Decide returns the entry of a path; last is the path's entry in the index. Each of source,
+// destination and last is nil if it does not exist. The returned entry is needed only if keep is
+// true.
 func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -112,7 +116,7 @@ func (r *Rules) InSync(source, destination Version) *Synced {
 	return &Synced{Source: source, Destination: destination, Recent: recent}
 }
 
-// standsForUnchanged reports whether the entry of an earlier run can stay for an unchanged file.
+// standsForUnchanged reports whether the entry of an earlier run can be kept for an unchanged file.
 func (e *Entry) standsForUnchanged() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
@@ -139,7 +143,8 @@ func (r *Rules) decideExtra(e *Entry) {
 	e.Action, e.Outcome = Delete, Deleted
 }
 
-// decide decides for a path that the source has. With exact, no better versions can be had.
+// decide decides for a path that the source has. Exact means that no more precise versions are
+// available.
 func (r *Rules) decide(e *Entry, exact bool) {
 	s, d := e.Source, e.Destination
 	switch {

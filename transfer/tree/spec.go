@@ -22,7 +22,8 @@ import (
 // Limits of a Spec.
 const (
 	maxSyncName = 64
-	// maxListed bounds the patterns, paths and checksums together, in bytes: a record holds them.
+	// maxListed limits the total size of the patterns, paths and checksums in bytes, because they
+	// are stored in a record.
 	maxListed = 1 << 20
 )
 
@@ -33,9 +34,10 @@ const exampleFile = "x"
 type Spec struct {
 	// Name is derived from source and destination if it is empty; see [DeriveName].
 	Name string
-	// Template has what all files share. Source and Destination are folders. Besides them only
-	// accounts, headers, network settings, ObjectHeaders, Site, Settings, Priority, Cost, Connections,
-	// PartSize, Retries, Labels, TotalRate and RateLimit are set. RateLimit is for the whole run.
+	// Template has the settings that all files share. Its Source and Destination are folders. The
+	// only other fields that are set are the accounts, headers, network settings, ObjectHeaders,
+	// Site, Settings, Priority, Cost, Connections, PartSize, Retries, Labels, TotalRate and
+	// RateLimit. RateLimit applies to the whole run.
 	Template request.Spec
 
 	Filter  Filter
@@ -55,7 +57,7 @@ type Spec struct {
 	// Checksums are the declared digests by path.
 	Checksums map[string]content.Checksum
 
-	// Every and Cron are the schedule; without both the sync runs only on request.
+	// Every and Cron are the schedule. If neither is set, the sync runs only on request.
 	Every time.Duration
 	Cron  string
 	// Task, a webhook or a command, runs at the end of each run; nil for none.
@@ -78,7 +80,8 @@ func DeriveName(template *request.Spec) string {
 	return "sync-" + hex.EncodeToString(sum[:8])
 }
 
-// ends identifies the two folders of a template. Logins and the signatures in queries may change.
+// ends identifies the two folders of a template. It ignores logins and the signatures in queries,
+// which may change.
 func ends(t *request.Spec) string {
 	folder := func(url string) string {
 		if locator.SchemeOf(url).TakesHTTPOptions() {
@@ -96,7 +99,7 @@ func (s *Spec) SameEnds(o *Spec) bool { return ends(&s.Template) == ends(&o.Temp
 // Equal reports whether two normalized specs have the same settings.
 func (s *Spec) Equal(o *Spec) bool { return reflect.DeepEqual(s, o) }
 
-// Rules returns the rules of the run with a number and a start time.
+// Rules returns the rules for the run with the given number and start time.
 func (s *Spec) Rules(run int64, started time.Time) *Rules {
 	return &Rules{
 		Filter: s.Filter, Compare: s.Compare, IfExists: s.IfExists, Delete: s.Delete, Links: s.Links,
@@ -134,7 +137,7 @@ func below(t request.Spec, path string) request.Spec {
 }
 
 // Normalize checks a Spec and returns its canonical form, with defaults filled in. It does not
-// change its argument. Errors in the template name their field after "template.".
+// change its argument. For errors in the template, the field name has the prefix "template.".
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	if e := normalizeTemplate(&s.Template); e != nil {
 		named := *e
@@ -314,7 +317,7 @@ func normalizeLists(s *Spec) *errcode.Error {
 
 func checkSchedule(s *Spec) *errcode.Error { return schedule.Check(s.Every, s.Cron) }
 
-// normalizeEnd checks what happens at the end of a run.
+// normalizeEnd checks the settings for the end of a run.
 func normalizeEnd(s *Spec) (e *errcode.Error) {
 	if s.Task != nil {
 		if s.Task.Kind != task.Webhook && s.Task.Kind != task.Exec {

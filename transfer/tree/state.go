@@ -15,8 +15,8 @@ const (
 	StatusRunning Status = "RUNNING"
 	// StatusPaused: the run waits for a user to resume it.
 	StatusPaused Status = "PAUSED"
-	// StatusSucceeded: the destination has everything that was selected. Of a dry run: the plan is
-	// complete and has no failed entry.
+	// StatusSucceeded means that the destination has everything that was selected. For a dry run,
+	// it means that the plan is complete and has no failed entry.
 	StatusSucceeded Status = "COMPLETED"
 	// StatusHeld: everything was copied, and the deletions wait for approval.
 	StatusHeld Status = "NEEDS_APPROVAL"
@@ -30,7 +30,7 @@ const (
 // Ended reports whether the run has ended.
 func (s Status) Ended() bool { return s != StatusRunning && s != StatusPaused }
 
-// Step is the part of a run that is being carried out.
+// Step is the part of a run that is being executed.
 type Step string
 
 // The steps, in order.
@@ -64,8 +64,8 @@ type Run struct {
 	// Cursor is the position of the plan. Planned: the plan has ended, so the totals are known.
 	Cursor  Cursor
 	Planned bool
-	// Counts has all planned entries. InFlight is the number of bytes that were copied of entries
-	// that are still pending.
+	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
+	// have been copied.
 	Counts   Counts
 	InFlight int64
 	// Gaps are the first folders that could not be listed; GapCount counts all of them.
@@ -94,14 +94,14 @@ type State struct {
 	Paused bool
 	// Runs are the last runs, newest first. Only the first may not have ended.
 	Runs []Run
-	// Index has what the runs so far have left in sync.
+	// Index has the files that previous runs have left in sync.
 	Index Table
-	// LastSuccess is the end of the last run that has succeeded and was no dry run.
+	// LastSuccess is the end of the last successful run, not counting dry runs.
 	LastSuccess time.Time
 	// NextRun is when the schedule starts the next run; zero without a schedule.
 	NextRun time.Time
-	// Queued: a run starts as soon as it can. Dropped counts the scheduled runs that were omitted
-	// because one was queued already.
+	// Queued means that a run starts as soon as it can. Dropped counts the scheduled runs that were
+	// omitted because a run was already queued.
 	Queued  bool
 	Dropped int64
 	// Node is the node that has the sync.

@@ -11,8 +11,8 @@ import (
 type File struct {
 	Path    string
 	Version Version
-	// Err reports that nothing more is known about the folder Path, which ends in a slash or is ""
-	// for the root. The listing may continue after that folder.
+	// Err means that the rest of the folder Path could not be listed. Path then ends in a slash, or
+	// is "" for the root. The listing may continue after that folder.
 	Err *errcode.Error
 }
 
@@ -24,7 +24,8 @@ type Gap struct {
 	Err           *errcode.Error
 }
 
-// listing reads a stream of files one ahead, and turns errors and disorder into gaps.
+// listing reads a stream of files with one file of lookahead, and turns errors and out-of-order
+// paths into gaps.
 type listing struct {
 	next func() (File, bool)
 	stop func()

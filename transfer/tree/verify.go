@@ -7,9 +7,9 @@ import (
 )
 
 // Audit compares the listing of a destination with the index. It yields an entry for each selected
-// file that was in sync, with the outcome Unchanged, Failed, or Skipped if nothing proves either.
-// An entry with the action Verify still needs [Entry.VerifyCRC64]. With content, a version that has
-// not changed is no proof.
+// file that was in sync. The outcome is Unchanged, Failed, or Skipped if neither can be proven. An
+// entry with the action Verify still needs [Entry.VerifyCRC64]. If content is true, an unchanged
+// version does not count as proof.
 func Audit(filter *Filter, destination iter.Seq[File], index iter.Seq2[[]Entry, error], content bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var gap *errcode.Error

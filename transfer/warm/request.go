@@ -18,7 +18,7 @@ import (
 // Label is the label of all downloads of a set. Its value is the set's name.
 const Label = "warm-set"
 
-// Request returns the download of an item in this run. It is the same each time.
+// Request returns the spec of an item's download in this run. Repeated calls return the same spec.
 func (s *State) Request(i *Item) (request.Spec, *errcode.Error) {
 	d := s.Spec.Download
 	d.Source, d.Mirrors, d.Destination = i.URL, slices.Clone(i.Mirrors), s.destination(i)
@@ -70,8 +70,8 @@ func (s *State) destination(i *Item) string {
 	return locator.BelowURL(s.Spec.Download.Destination, folder+s.Started.Format(stampLayout)+"-"+name)
 }
 
-// headers returns the set's headers for a URL. Credentials are only sent to the server that has
-// the list, stores get no headers, and other servers than HTTP servers only a login.
+// headers returns the set's headers for a URL. Credentials are sent only to the server that has the
+// list. Stores get no headers, and non-HTTP servers get only a login.
 func (s *State) headers(source string) []remote.Header {
 	scheme := locator.SchemeOf(source)
 	home, err := url.Parse(s.Spec.Download.Source)

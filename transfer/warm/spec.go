@@ -25,7 +25,7 @@ const (
 	templateName = "x"
 )
 
-// Spec is what a user asked for.
+// Spec is the user's specification of a warm set.
 type Spec struct {
 	Name string
 	// Download is the template for all downloads. Its Source is the URL of the list, or "" if List
@@ -34,7 +34,7 @@ type Spec struct {
 	List     []byte
 	// Group is the template for the completion group of each run.
 	Group completion.Spec
-	// Every and Cron are the schedule; without both the set runs only on request.
+	// Every and Cron are the schedule. If neither is set, the set runs only on request.
 	Every time.Duration
 	Cron  string
 	// MaxItems limits the number of items, MaxBytes the sum of their sizes; 0 is no limit.
@@ -44,7 +44,7 @@ type Spec struct {
 	Keep int
 }
 
-// GroupID returns the id in a set's template for completion groups.
+// GroupID returns the id that a set's completion group template has.
 func GroupID(name string) string {
 	return namespace.Derive(name, func(name string) string { return groupPrefix + name })
 }
@@ -57,8 +57,8 @@ func CheckName(name string) *errcode.Error {
 	return nil
 }
 
-// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. The
-// error names the field as package transfer does, that of a download after "download.".
+// Normalize checks a Spec and returns it in its canonical form, with defaults filled in. The error
+// names the field as package transfer does; fields of the download have the prefix "download.".
 func Normalize(s Spec) (Spec, *errcode.Error) {
 	if e := CheckName(s.Name); e != nil {
 		return s, e

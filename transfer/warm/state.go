@@ -16,7 +16,8 @@ import (
 const (
 	// retryDelay is the longest time until a failed run of a set with a schedule is repeated.
 	retryDelay = 10 * time.Minute
-	// joinWindow is how long after the start of a run a request for a run joins it.
+	// joinWindow is how long after the start of a run a new request joins that run instead of
+	// starting another.
 	joinWindow = time.Minute
 )
 
@@ -39,7 +40,7 @@ type ListEntry struct {
 	Name     string
 	Checksum string
 	Headers  []remote.Header
-	// Size is in bytes, 0 if the list does not say.
+	// Size is in bytes, or 0 if the list has no size.
 	Size int64
 }
 
@@ -55,10 +56,11 @@ type Item struct {
 	Versions []Version
 }
 
-// Version is a downloaded content of an item.
+// Version is one downloaded version of an item.
 type Version struct {
 	Destination string
-	// Requested identifies the URL in the list, apart from a signature; "" if it is not known.
+	// Requested identifies the URL in the list, ignoring any signature. It is "" if it is not
+	// known.
 	Requested string
 	// Validator is from the source; Size is the number of bytes stored.
 	Validator content.Validator
@@ -66,11 +68,11 @@ type Version struct {
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
 	CRC64    uint64
 	HasCRC64 bool
-	// Warning is that of the download, or nil.
+	// Warning is the warning of the download, or nil.
 	Warning *errcode.Error
-	// Checksum is the one in the list, "" for none.
+	// Checksum is the checksum in the list, or "".
 	Checksum string
-	// Stored identifies the content at the destination. It changes whenever that does.
+	// Stored identifies the content at the destination, and changes whenever that content changes.
 	Stored string
 	Time   time.Time
 }
@@ -121,7 +123,7 @@ type State struct {
 	Obsolete []string
 }
 
-// Configure gives a new or idle set its settings. The next run is due at once.
+// Configure applies settings to a new or idle set. The next run is due immediately.
 func (s *State) Configure(spec Spec, now time.Time) {
 	if s.Created.IsZero() {
 		s.Created = now.UTC()
@@ -145,8 +147,9 @@ func (s *State) MayBegin(now time.Time) bool {
 	return !s.Running || s.Fetching && now.Sub(s.Started) >= joinWindow
 }
 
-// Begin starts a run, even if downloads of the previous one have not ended. Each run of a set has
-// its own id. The time zone of now is the default for cron expressions, here and below.
+// Begin starts a run, even if downloads of the previous run have not ended. Each run of a set has
+// its own id. In this and the following methods, the time zone of now is the default for cron
+// expressions.
 func (s *State) Begin(now time.Time) {
 	started := now.UTC().Truncate(time.Second)
 	if !started.After(s.Started) {
@@ -161,8 +164,8 @@ func (s *State) plan(now time.Time) {
 	s.Next = schedule.Next(s.Spec.Every, s.Spec.Cron, s.Started, now).UTC()
 }
 
-// Recover prepares a recorded state for a new owner. Missing are the downloads that were named but
-// never created.
+// Recover prepares a recorded state for a new owner. Missing lists the downloads that were recorded
+// but never created.
 func (s *State) Recover(missing []string, now time.Time) {
 	for _, id := range missing {
 		if item := s.Awaiting(id); item != nil {
@@ -238,9 +241,10 @@ func (s *State) Refuse(transfer string, e *errcode.Error) {
 // InRun reports whether the current run has created a download for an item.
 func (s *State) InRun(i Item) bool { return strings.HasPrefix(i.Transfer, s.Run+"-") }
 
-// SetList replaces the items by those of a list. Items that are still in it keep their versions,
-// and their download if that is unfinished or belongs to this run. Identify returns what a URL
-// names apart from its signature. The result are the unfinished downloads that must be canceled.
+// SetList replaces the items with the entries of a list, and returns the unfinished downloads that
+// must be canceled. Items that are still in the list keep their versions, and keep their download
+// if it is unfinished or belongs to this run. The function identify returns the identity of a URL,
+// ignoring any signature.
 func (s *State) SetList(list []ListEntry, identify func(url string) string) (unwanted []string) {
 	known, before := map[string]*Item{}, s.Pending()
 	for i := range slices.Backward(s.Items) { // of two with one name, the first counts
@@ -319,7 +323,8 @@ func (s *State) Discard(i *Item, destination string) {
 	}
 }
 
-// Removed forgets obsolete versions, and reports whether there were any of them.
+// Removed forgets the obsolete versions at the given destinations, and reports whether there were
+// any.
 func (s *State) Removed(destinations []string) bool {
 	before, sorted := len(s.Obsolete), slices.Sorted(slices.Values(destinations))
 	s.Obsolete = slices.DeleteFunc(s.Obsolete, func(destination string) bool {

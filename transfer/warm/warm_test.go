@@ -77,7 +77,7 @@ func TestTake(t *testing.T) {
 	if want := []string{"a", "sub/x.iso", "etc/c", "aFAILED", "A"}; !reflect.DeepEqual(names, want) || s.Omitted != 1 {
 		t.Errorf("%q, %d left out", names, s.Omitted)
 	}
-	// A new signature does not change an item, another path does.
+	// A new signature does not change an item, but a different path does.
 	s.Items[0].Versions = []Version{{Destination: "file:///srv/w/a"}}
 	s.SetList([]ListEntry{{URL: "http://h/a?sig=2"}, {URL: "http://h/new/a", Name: "a2"}}, withoutQuery)
 	if s.Items[0].Latest() == nil || s.Items[1].Latest() != nil || s.Omitted != 0 {
@@ -185,7 +185,7 @@ func TestNextRunTakesOverDownloads(t *testing.T) {
 	}
 }
 
-// An old version that could not be removed must not take a new one of the same name with it.
+// Retrying the removal of an old version must not remove a new version of the same name.
 func TestReusedNameIsNotObsolete(t *testing.T) {
 	s := startedState(t, func(*Spec) {})
 	s.Obsolete = []string{"file:///srv/w/a", "file:///srv/w/20260101-000000-a"}

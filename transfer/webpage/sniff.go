@@ -14,15 +14,15 @@ const (
 	utf8BOM = "\xef\xbb\xbf"
 )
 
-// documentTags start an HTML document under any label. Fragments that start with otherTags count
-// only if the server calls them HTML.
+// documentTags mark content as HTML regardless of its Content-Type. Fragments that start with
+// otherTags count only if the server labels them as HTML.
 const (
 	documentTags = " html head body "
 	otherTags    = " script meta title link style base iframe frameset noscript form input div span p a b br hr" +
 		" h1 h2 h3 h4 center font table img pre ul main section article header nav strong "
 )
 
-// Settled reports whether more bytes cannot change what the first bytes of the content say.
+// Settled reports whether head is long enough that more bytes cannot change its classification.
 func Settled(head []byte) bool {
 	if len(head) >= HeadSize {
 		return true
@@ -34,7 +34,8 @@ func Settled(head []byte) bool {
 	return rest != "" && (rest[0] != '<' || strings.Contains(rest, ">"))
 }
 
-// isHTML reports whether content starts as HTML does. Labeled says that it is supposed to be HTML.
+// isHTML reports whether content starts like HTML. Labeled means that the content is declared to be
+// HTML.
 func isHTML(head []byte, labeled bool) bool {
 	labeled = labeled && !isBinary(head)
 	rest, xml := skipProlog(text(head))
@@ -63,7 +64,7 @@ func isBinary(head []byte) bool {
 	})
 }
 
-// text returns content without a byte order mark, with its ASCII letters in lower case. Of UTF-16
+// text returns content without a byte order mark, with its ASCII letters in lower case. For UTF-16,
 // only the ASCII characters are kept intact.
 func text(head []byte) string {
 	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) {

@@ -23,10 +23,10 @@ type Content struct {
 	Head []byte
 }
 
-// Previous describes the last version of a download. The zero value says that there is none.
+// Previous describes the last version of a download. The zero value means that there is none.
 type Previous struct {
-	// Exists: there is a file that the download replaces or supersedes. Unreadable: its content is
-	// not known.
+	// Exists means that there is a file that the download replaces or supersedes. Unreadable means
+	// that the content of that file is not known.
 	Exists, Unreadable bool
 	// Content is the start of that file. Without a file it has only the type of the last download.
 	Content
@@ -47,8 +47,9 @@ const (
 	NeedsPrevious
 )
 
-// Applies reports whether a response of this type to a download can be an unexpected web page, so
-// that [Judge] needs its first bytes. A declared checksum is a stricter test.
+// Applies reports whether a download's response with this content type can be an unexpected web
+// page, in which case [Judge] needs its first bytes. It is false if a checksum is declared, because
+// that is a stricter test.
 func Applies(spec *request.Spec, contentType string) bool {
 	if !locator.SchemeOf(spec.Source).OverHTTP() || spec.HasChecksum() {
 		return false
@@ -58,7 +59,7 @@ func Applies(spec *request.Spec, contentType string) bool {
 }
 
 // Judge decides what to do with the response to a download. Previous is nil if it has not been
-// looked up. With Warn and Refuse, the error names the cause and the way out.
+// looked up. With Warn and Refuse, the error names the cause and the remedy.
 func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *errcode.Error) {
 	labeled := isHTMLType(response.Type)
 	if !Applies(spec, response.Type) || !isHTML(response.Head, labeled) {
@@ -68,7 +69,7 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 		return NeedsPrevious, nil
 	}
 	if isHTML(previous.Head, true) {
-		// A page that replaces a page loses nothing, but is as unexpected as the first one.
+		// A page that replaces a page loses nothing, but is as unexpected as the first page was.
 		previous = &Previous{}
 	}
 	reason := objection(spec, labeled, previous)
@@ -83,8 +84,8 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 		"The link may have expired or need a login; if you want the page, send the header 'Accept: text/html'", reason, outcome)
 }
 
-// objection returns why the download is not expected to be a web page, or "". Labeled says that the
-// server itself calls the response HTML.
+// objection returns why the download is not expected to be a web page, or "". Labeled means that
+// the server itself labels the response as HTML.
 func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	if declaredKind(spec) == kindBinary {
 		return "the request declares another media type"
@@ -108,7 +109,7 @@ func objection(spec *request.Spec, labeled bool, previous *Previous) string {
 	return "the previous version was not HTML"
 }
 
-// kind is what a name or a declared type says about the content.
+// kind is the kind of content that a name or a declared type indicates.
 type kind int
 
 const (
@@ -119,7 +120,7 @@ const (
 	kindBinary
 )
 
-// Extensions by kind. Any other extension says nothing: the last segment of the URL of a page may
+// Extensions by kind. Any other extension is ignored, because the last segment of a page's URL may
 // contain a dot, as in /users/j.doe and /abs/2301.07041.
 const (
 	htmlExtensions = " html htm xhtml xht shtml "
@@ -151,8 +152,9 @@ func nameKind(name string) kind {
 	return kindUnknown
 }
 
-// declaredKind returns what the Accept header, or else the type of the object in S3, says. An Accept
-// header that lists HTML among other types, as that of a browser does, says nothing.
+// declaredKind returns the kind that the Accept header indicates, or else the kind of the S3
+// object's type. An Accept header that lists HTML among other types, as a browser's does, indicates
+// nothing.
 func declaredKind(spec *request.Spec) kind {
 	for _, types := range [][]string{mediaTypes(spec.Headers, "Accept"), mediaTypes(spec.ObjectHeaders, "Content-Type")} {
 		switch {
@@ -166,7 +168,7 @@ func declaredKind(spec *request.Spec) kind {
 	return kindUnknown
 }
 
-// mediaTypes returns the media types that the headers of a name list.
+// mediaTypes returns the media types listed in the headers with the given name.
 func mediaTypes(headers []remote.Header, name string) []string {
 	var types []string
 	for _, h := range headers {

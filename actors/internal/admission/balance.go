@@ -12,18 +12,18 @@ import (
 	"godwit/cluster/placement"
 )
 
-// A node reports its load to the others, and gives them shards as placement.Balance decides. This
-// file adds what depends on time: the delays that keep work from moving back and forth.
+// A node reports its load to the other nodes, and gives them shards as placement.Balance decides.
+// This file adds the delays that keep work from moving back and forth.
 
 const (
-	// tickInterval is how often a node with jobs examines its load; idleInterval is the same for a
-	// member of a cluster that has none.
+	// tickInterval is how often a node with jobs examines its load; idleInterval is the interval
+	// for a cluster member without jobs.
 	tickInterval = 200 * time.Millisecond
 	idleInterval = 2 * time.Second
 	// turnoverTicks is about how long a move takes.
 	turnoverTicks = 3
-	// settleTime is how long after a move the loads of all nodes are taken to show it. A shard that
-	// has not moved after moveTimeout continues here.
+	// settleTime is how long after a move the loads of all nodes are assumed to reflect the move. A
+	// shard that has not moved after moveTimeout resumes on this node.
 	settleTime  = time.Second
 	moveTimeout = 10 * time.Second
 	// A shard that this node has borrowed stays for minStay, or for minStayRunning if that would
@@ -64,7 +64,7 @@ type Gift struct {
 }
 
 type (
-	// Place asks which node should get a new job. The answer is Placed.
+	// Place asks which node should get a new job. The response is Placed.
 	Place struct{}
 	// Placed has no node if the loads are not known.
 	Placed struct{ Node string }
@@ -80,7 +80,7 @@ type balancer struct {
 	intent map[string]placement.Load
 	// leaving are the shards that were given away and are still here, with their deadlines.
 	leaving map[int]time.Time
-	// movingUntil is until when the load of this node has the flag Moving.
+	// movingUntil is the time until which the load of this node has the Moving flag.
 	movingUntil time.Time
 	borrowed    map[int]*stay
 	// refused has the time until which a shard is not offered again.
@@ -102,7 +102,7 @@ func (b *balancer) active(now time.Time) bool {
 	return len(b.leaving) > 0 || b.freed != [turnoverTicks]freedSlots{} || now.Before(b.movingUntil.Add(tickInterval))
 }
 
-// balance reports the load of this node, and gives shards away if that pays.
+// balance reports the load of this node, and gives shards away if that is worthwhile.
 func (s *slots) balance(ctx actor.Context, now time.Time) {
 	b, table := s.balancer, s.cfg.Balancing.Owners()
 	running := s.scheduler.runningByShard()
@@ -128,8 +128,8 @@ func (s *slots) balance(ctx actor.Context, now time.Time) {
 	s.give(ctx, moves, running, now)
 }
 
-// hurryLeases renews the leases of connections now if jobs wait beside free slots on some node.
-// Connections need three renewals to get from one node to another.
+// hurryLeases renews the connection leases immediately if some node has both waiting jobs and free
+// slots. Moving connections from one node to another takes three renewals.
 func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) {
 	for _, l := range loads {
 		if len(loads) > 1 && (l.Moving || l.Waiting > 0 && l.Free() > 0) {
@@ -139,9 +139,9 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 	}
 }
 
-// decide returns the moves to make now. Two ticks in a row must call for a move, and no plan is
-// begun while any node moves shards. A plan that was begun is completed with the loads from
-// before, so that the nodes that have planned together also move together.
+// decide returns the moves to make now. Two consecutive ticks must call for a move, and no plan
+// starts while any node is moving shards. A started plan is completed with the earlier loads, so
+// that nodes that planned together also move together.
 func (b *balancer) decide(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
 	before := b.intent
 	b.intent = nil
@@ -164,8 +164,8 @@ func (b *balancer) decide(self string, own placement.Load, loads map[string]plac
 	return moves
 }
 
-// peerLoads returns the loads of the nodes that may receive work. It returns nil while one of them
-// reports none: a node of an earlier version would take the shards back.
+// peerLoads returns the loads of the nodes that may receive work. It returns nil while any of them
+// reports no load, because a node of an earlier version would take the shards back.
 func (s *slots) peerLoads() map[string]placement.Load {
 	reported, loads := s.cfg.Balancing.Gossip.Loads(), map[string]placement.Load{}
 	for _, m := range placement.Eligible(s.coordinator.topology.Members) {
@@ -224,8 +224,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	return st == nil || now.Sub(st.arrived) >= minStayRunning || w.Running == 0 && now.Sub(st.arrived) >= minStay
 }
 
-// returns gives borrowed shards without work to the nodes that the hash proposes. The shards that
-// would be due soon go too, which saves writes.
+// returns moves idle borrowed shards to the nodes that the hash proposes. It includes shards that
+// would be due soon, which saves writes.
 func (s *slots) returns(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {
@@ -265,7 +265,7 @@ func (s *slots) onGiftsRefused(ctx actor.Context, msg *giftsRefused) {
 	s.admit(ctx)
 }
 
-// place returns the node with most room for a new job.
+// place returns the node with the most capacity for a new job.
 func (s *slots) place(now time.Time) string {
 	if s.cfg.Balancing == nil {
 		return ""

@@ -7,24 +7,25 @@ import (
 	"godwit/transfer/link"
 )
 
-// bandwidthAccount is this node's part of a shared link's budget. Bytes are reserved from the budget before
-// they are moved, so that after a crash too much of the budget is used up and never too little.
+// bandwidthAccount is this node's part of a shared link's budget. Bytes are reserved from the
+// budget before they are moved, so a crash can overcount the usage but never undercount it.
 type bandwidthAccount struct {
 	mu     sync.Mutex
 	shared link.Shared
-	// reserved is what is left of the bytes reserved from the budget of the period that began at
-	// periodStart; it is negative after more was moved. lastUse is when bytes were last moved.
+	// reserved is the unused part of the reservation for the period that began at periodStart; it
+	// is negative if more bytes were moved than reserved. lastUse is when bytes were last moved.
 	reserved    int64
 	periodStart time.Time
 	lastUse     time.Time
-	// reservation is how much is reserved at a time, reservedAt when that was last.
+	// reservation is how many bytes are reserved at a time; reservedAt is the time of the last
+	// reservation.
 	reservation int64
 	reservedAt  time.Time
 }
 
 const (
-	// minReservation and maxReservation limit what is reserved at a time. It grows when the next
-	// reservation follows within growWithin, and shrinks when the last one was enough for
+	// minReservation and maxReservation limit the size of a reservation. The size grows if the next
+	// reservation follows within growWithin, and shrinks if the last reservation lasted for
 	// shrinkAfter.
 	minReservation = 64 << 10
 	maxReservation = 256 << 20
@@ -50,8 +51,8 @@ func (a *bandwidthAccount) empty() bool {
 	return a.reserved <= 0
 }
 
-// adaptReservation sets how much to reserve of a budget with the given rest: between a 64th and an
-// eighth.
+// adaptReservation sets the size of a reservation to between 1/64 and 1/8 of left, the remaining
+// budget.
 func (a *bandwidthAccount) adaptReservation(left int64) {
 	switch since := time.Since(a.reservedAt); {
 	case since < growWithin:
@@ -62,13 +63,13 @@ func (a *bandwidthAccount) adaptReservation(left int64) {
 	a.reservation = max(minReservation, min(max(a.reservation, left/64), left/8, maxReservation))
 }
 
-// adjustment returns how much to reserve from the budget, a negative number to return some. Last:
-// nothing will be moved any more.
+// adjustment returns how many bytes to reserve from the budget, or a negative number to release
+// bytes. last means that no more bytes will be moved.
 func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64, last bool) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.periodStart.Equal(start) {
-		// The rest belongs to a period that is over.
+		// The remaining reservation belongs to a period that has ended.
 		a.periodStart, a.reserved = start, min(a.reserved, 0)
 	}
 	switch {
@@ -102,7 +103,8 @@ func (a *bandwidthAccount) openings() []link.Opening {
 	return a.shared.Openings
 }
 
-// usage returns the usage without this node's unused reservation, and until when the link is open.
+// usage returns the usage without this node's unused reservation, and the time until which the link
+// is open.
 func (a *bandwidthAccount) usage() (link.Usage, time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

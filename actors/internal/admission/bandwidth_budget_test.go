@@ -29,8 +29,8 @@ func (r *testRecord) ChangeLink(_ context.Context, _ string, change func(link.Sh
 	return r.shared, nil
 }
 
-// TestBudgetIsKept has ten transfers use 1 GiB a day, and crashes their node twice: it loses its
-// unused reservation. Each transfer may have one read in flight.
+// TestBudgetIsKept runs ten transfers with a budget of 1 GiB per day, and crashes their node twice,
+// so that the node loses its unused reservation. Each transfer may have one read in flight.
 func TestBudgetIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // from midnight
 		const budget, transfers = 1 << 30, 10

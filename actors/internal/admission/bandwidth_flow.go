@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// limiter is a token bucket for one direction of a link. Bytes are counted first and waited for
-// afterwards, so that a new rate applies at once to all that wait; golang.org/x/time/rate would
-// let them wait at the old rate.
+// limiter is a token bucket for one direction of a link. Callers count their bytes first and wait
+// afterwards, so a new rate applies immediately to all waiting callers; golang.org/x/time/rate
+// would keep them waiting at the old rate.
 type limiter struct {
 	mu sync.Mutex
 	// tokens is how many bytes may be moved, as of the time at; negative after too many were
@@ -20,7 +20,8 @@ type limiter struct {
 	// rate is the rate of the link when it was last checked.
 	rate    int64
 	checked time.Time
-	// requesting: other nodes are being asked for tokens; until fallbackUntil they are not asked.
+	// requesting is set while tokens are being requested from other nodes. No tokens are requested
+	// until fallbackUntil.
 	requesting    bool
 	fallbackUntil time.Time
 }

@@ -95,8 +95,8 @@ type clockReading struct{ wall, monotonic time.Time }
 
 func (l *Links) readClocks() clockReading { return clockReading{l.Now().Round(0), time.Now()} }
 
-// checkClock makes all transfers check their links again if the wall clock was changed since the
-// last reading, or the machine was suspended: their timers do not notice that.
+// checkClock makes all transfers recheck their links if the wall clock was changed or the machine
+// was suspended since the last reading. The transfers' timers do not detect either event.
 func (l *Links) checkClock(since clockReading) clockReading {
 	now := l.readClocks()
 	if shift := now.wall.Sub(since.wall) - now.monotonic.Sub(since.monotonic); shift.Abs() > time.Second {

@@ -17,7 +17,7 @@ type LinksConfig struct {
 	Links []*link.Link
 }
 
-// Links are the network links of a node. New ones have no limit. They are safe for concurrent use.
+// Links holds the network links of a node, initially without limits. It is safe for concurrent use.
 type Links struct {
 	// Now returns the wall clock time. Tests may replace it before the links are used.
 	Now     func() time.Time
@@ -68,7 +68,7 @@ func (p *linkState) limiter(d request.Direction) *limiter {
 	return &p.down
 }
 
-// Set replaces the links. Running transfers keep to the new limits at once.
+// Set replaces the links. The new limits apply to running transfers immediately.
 func (l *Links) Set(cfg LinksConfig) {
 	l.current.Store(l.next(cfg, l.current.Load()))
 	l.requestSync()
@@ -121,7 +121,7 @@ func (l *Links) Decide(host string, spec *request.Spec) link.Decision {
 }
 
 // NodeRate returns the node's own limit for downloads in bytes per second, 0 for none, and reports
-// whether its timetable stops them now.
+// whether its schedule currently stops downloads.
 func (l *Links) NodeRate() (rate int64, closed bool) {
 	now := l.current.Load()
 	if now == nil || now.node == nil {

@@ -9,15 +9,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// Nodes that use the same link share its rate: one of them grants bytes to all, as many per second
-// as the rate allows. So what one node does not need is left to the others at once.
+// Nodes that use the same link share its rate: one node grants bytes to all of them, as fast as the
+// rate allows. Bandwidth that one node does not need is therefore immediately available to the
+// others.
 
 // LinkSharing connects a node with the others that share its links.
 type LinkSharing struct {
 	// Nodes returns the number of nodes that may use the links.
 	Nodes func() int
-	// Ask requests n bytes of a link's rate from the node that grants them, which calls Grant, and
-	// returns when they may be moved. It fails if that node does not answer or does not know the
+	// Ask requests n bytes of a link's rate from the granting node, which calls Grant, and blocks
+	// until the bytes may be moved. It fails if that node does not respond or does not know the
 	// link.
 	Ask func(ctx context.Context, name string, d request.Direction, n int64) error
 }
@@ -66,7 +67,7 @@ func (l *Links) Grant(ctx context.Context, name string, d request.Direction, n i
 	}
 }
 
-// waitShared is wait for a link that other nodes use too.
+// waitShared is like [Links.wait], but for a link that other nodes also use.
 func (p *linkState) waitShared(now time.Time, d request.Direction, rate int64, s *LinkSharing, nodes int) time.Duration {
 	f := p.limiter(d)
 	f.mu.Lock()

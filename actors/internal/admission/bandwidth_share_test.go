@@ -12,12 +12,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// cluster has nodes that use one link. The first one that is believed to be alive grants its
-// bytes.
+// cluster is a set of nodes that use one link. The first node that is believed to be alive grants
+// the link's bytes.
 type cluster struct {
 	nodes []*Links
-	// dead is how many nodes have crashed, from the first on; known is how many of these the
-	// others know of. Requests to a crashed node get no answer.
+	// dead is how many nodes have crashed, starting with the first; known is how many of these
+	// crashes the other nodes have detected. Requests to a crashed node get no response.
 	dead, known atomic.Int32
 	lost        bool
 }
@@ -45,8 +45,8 @@ func (c *cluster) ask(ctx context.Context, name string, d request.Direction, n i
 	return errors.New("connection refused")
 }
 
-// TestNodesShareALink has three nodes use a link of 20 MiB/s. The node that grants bytes crashes:
-// only its process, which the others notice at once, or its machine.
+// TestNodesShareALink has three nodes use a link of 20 MiB/s. The granting node crashes: either its
+// process, which the other nodes notice immediately, or its whole machine.
 func TestNodesShareALink(t *testing.T) {
 	for name, tt := range map[string]struct {
 		lost    bool
@@ -87,10 +87,10 @@ func TestNodesShareALink(t *testing.T) {
 					least, most = min(least, sums[i]-sums[i-100]), max(most, sums[i]-sums[i-100])
 				}
 				t.Logf("%.2f to %.2f", float64(least)/rate/10, float64(most)/rate/10)
-				// Until both nodes have noticed the death, for fallbackTime, one may take its half of
-				// the rate while the other shares out all of it: 2.5 % of ten seconds. The new
-				// account begins with what it may save, 2 %, and each node keeps a block ahead,
-				// 1 %, as do the bytes of the dead node.
+				// Until both nodes have noticed the crash, one may use its half of the rate for
+				// fallbackTime while the other grants the whole rate, which adds 2.5 % over ten
+				// seconds. The new account starts with a full burst, which adds 2 %. Each node
+				// keeps a block in reserve, which adds 1 %, as do the bytes of the crashed node.
 				if least < 10*rate*tt.least/100 || most > 10*rate*110/100 {
 					t.Errorf("%d to %d bytes in ten seconds, want %d", least, most, 10*rate)
 				}

@@ -9,9 +9,9 @@ import (
 // LinkStatus is the current state of a link.
 type LinkStatus struct {
 	*link.Link
-	// Now has the current rates; 0 is a stop.
+	// Now has the current rates; 0 means that transfers are stopped.
 	Now link.Rates
-	// Used is the number of bytes used of the budget of the period from Start to End.
+	// Used is how many bytes of the budget were used in the period from Start to End.
 	Used       int64
 	Start, End time.Time
 	Openings   []link.Opening

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// claim is what a namespace needs and has of a resource: the slots of a node, or the connections to a
-// host.
+// claim is a namespace's demand for a resource and its use of that resource: the slots of a node,
+// or the connections to a host.
 type claim struct {
 	name string
-	// weight and demand are at least 1; demand includes what the namespace needs of inUse.
+	// weight and demand are at least 1; demand includes the part of inUse that the namespace needs.
 	weight, demand, inUse int
 	// share is set by divide.
 	share float64
@@ -21,8 +21,9 @@ const rounding = 1e-9
 // whole returns the whole part of a share.
 func whole(share float64) int { return int(share + rounding) }
 
-// divide sets the shares of claims in proportion to their weights. What a namespace does not need goes
-// to the others (weighted max-min fairness). It reorders claims, and returns what nobody needs.
+// divide sets the shares of claims in proportion to their weights. The part that a namespace does
+// not need goes to the others (weighted max-min fairness). It reorders claims, and returns the
+// unclaimed remainder.
 func divide(total int, claims []claim) (spare float64) {
 	slices.SortFunc(claims, func(a, b claim) int {
 		return cmp.Or(cmp.Compare(float64(a.demand)/float64(a.weight), float64(b.demand)/float64(b.weight)), cmp.Compare(a.name, b.name))

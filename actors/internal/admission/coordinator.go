@@ -8,9 +8,9 @@ import (
 	"godwit/cluster/placement"
 )
 
-// coordinator leases connections to the hosts for which this node is responsible, so that all
-// nodes together keep the limit of each host, and slots in the same way for the quotas of
-// namespaces. It has no clock: callers pass the time.
+// coordinator leases connections to the hosts for which this node is responsible, so that the
+// cluster stays within the limit of each host. It leases slots for namespace quotas in the same
+// way. It has no clock: callers pass the time.
 type coordinator struct {
 	hostConnections int
 	topology        placement.Topology
@@ -21,10 +21,10 @@ type coordinator struct {
 type demand struct {
 	// host is a quotaKey if quota is set.
 	host string
-	// jobs is the number of running and waiting jobs; connections is how many they have, or may
-	// open before the answer arrives.
+	// jobs is the number of running and waiting jobs; connections is how many connections they
+	// have, or may open before the response arrives.
 	jobs, connections int
-	// busy is until when the host asked this node to send no requests.
+	// busy is the time until which the host asked this node to send no requests.
 	busy time.Time
 	// quota is how many jobs of a namespace may run on all nodes together.
 	quota int
@@ -59,8 +59,8 @@ func (c *coordinator) expire(now time.Time) bool {
 	return len(c.limits) > 0
 }
 
-// lease grants connections to a node. A host for which it needs none any more is not in the
-// answer.
+// lease grants connections to a node. The result omits hosts for which the node no longer needs
+// connections.
 func (c *coordinator) lease(node string, demands []demand, now time.Time) []lease {
 	out := make([]lease, 0, len(demands))
 	for _, d := range demands {

@@ -1,11 +1,11 @@
 // Package admission decides which jobs of a node may run, how fast, and which should run on another
 // node.
 //
-// It manages the node's slots, the queue of waiting jobs, and the connections to each host, which one
-// node, the host's coordinator, leases to the others. Namespaces share both by weight, within their
-// quotas. It reports the node's load, and gives shards to
-// nodes with more room. It does not start or stop jobs: it sends a message to the actor that requested
-// a slot.
+// It manages the node's slots, the queue of waiting jobs, and the connections to each host. One
+// node, the host's coordinator, leases those connections to the other nodes. Namespaces share slots
+// and connections by weight, within their quotas. The package reports the node's load, and gives
+// shards to nodes with more capacity. It does not start or stop jobs: it sends a message to the
+// actor that requested a slot.
 //
 // [Links] counts and delays the bytes on the node's network links; package transfer/link decides
 // whether a transfer may use a link.

@@ -8,9 +8,9 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// leaseTTL is how long a lease of connections to a host is valid, renewInterval how often it is
-// renewed. After a change of the cluster's members jobs move between nodes: for rebalanceTime
-// leases are renewed every fastRenewInterval, so that connections follow the jobs.
+// leaseTTL is how long a lease of connections to a host is valid, and renewInterval is how often it
+// is renewed. Jobs move between nodes after a change of cluster membership, so leases are then
+// renewed every fastRenewInterval for rebalanceTime, which lets connections follow the jobs.
 const (
 	leaseTTL          = 4 * time.Second
 	renewInterval     = time.Second
@@ -24,7 +24,7 @@ type hostLimit struct {
 	// have expired after leaseTTL.
 	since time.Time
 	nodes map[string]*nodeUse
-	// busy is until when the host asked for no requests.
+	// busy is the time until which the host asked for no requests.
 	busy time.Time
 }
 
@@ -40,8 +40,8 @@ func newHostLimit(now time.Time) *hostLimit {
 	return &hostLimit{since: now, nodes: map[string]*nodeUse{}}
 }
 
-// lease returns how many connections a node may open: its share of limit, without those that other
-// nodes still have. nodes is the size of the cluster.
+// lease returns how many connections a node may open: its share of limit, excluding connections
+// that other nodes still hold. nodes is the size of the cluster.
 func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time) lease {
 	l.expire(now)
 	use := l.nodes[node]
@@ -109,11 +109,12 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 	return max(1, whole(share*float64(limit)/claimed)), surplus
 }
 
-// quotaTurn is how long the same nodes get what is left over when a quota is divided.
+// quotaTurn is how long the same nodes get the remainder when a quota is divided.
 const quotaTurn = 10 * time.Second
 
-// quotaShare divides a quota without a remainder. Each node gets one slot, and the rest in proportion
-// to its other jobs. If the slots are too few for that, the nodes take turns.
+// quotaShare divides a quota without a remainder. Each node gets one slot, and the remaining slots
+// are divided in proportion to the nodes' other jobs. If there are too few slots for that, the
+// nodes take turns.
 func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
 	total := 0
 	for _, use := range l.nodes {
@@ -162,7 +163,7 @@ func (l *hostLimit) expire(now time.Time) {
 	maps.DeleteFunc(l.nodes, func(_ string, use *nodeUse) bool { return !use.expires.After(now) })
 }
 
-// setBusy sets until when no requests are sent to the host.
+// setBusy sets the time until which no requests are sent to the host.
 func (l *hostLimit) setBusy(until time.Time) {
 	if until.After(l.busy) {
 		l.busy = until

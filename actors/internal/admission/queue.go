@@ -48,10 +48,10 @@ func (q *queue) reorder(g *grant, granted bool) {
 
 // The precedence of namespaces, by what they have in use compared with their share.
 const (
-	// lacksWhole: the namespace stays within its share with one more, or it has nothing and is new or
-	// overdue.
+	// lacksWhole means that one more unit keeps the namespace within its share, or that the
+	// namespace has nothing and is new or overdue.
 	lacksWhole = iota
-	// lacksFraction: the namespace exceeds its share with one more, but is below it now.
+	// lacksFraction means that the namespace is below its share, but one more unit would exceed it.
 	lacksFraction
 	lacksNothing
 )
@@ -60,16 +60,16 @@ const (
 type contender struct {
 	*tenant
 	inUse, lacks int
-	// load orders contenders that lack the same.
+	// load orders contenders of equal precedence.
 	load float64
 }
 
-// choose returns the namespace that gets a free slot or connection, nil if none can use it. state
-// returns how many a namespace has in use, and whether it can use another.
+// choose returns the namespace that gets a free slot or connection, or nil if no namespace can use
+// it. state returns how many units a namespace has in use, and whether it can use another.
 //
-// The namespace with the least in use for its weight comes first. Shares are rarely whole numbers, so
-// the odd slot goes to the namespace that has recently had the least: with weights of 2 and 1, five
-// slots are divided 3:2 at some times and 4:1 at others.
+// The namespace with the lowest usage relative to its weight comes first. Shares are rarely whole
+// numbers, so the leftover slot goes to the namespace with the lowest recent usage: with weights of
+// 2 and 1, five slots are divided 3:2 at some times and 4:1 at others.
 func (q *queue) choose(state func(*tenant) (inUse int, eligible bool)) *tenant {
 	contenders, total, weights := make([]contender, 0, 8), 1, 0
 	for t := range q.of {

@@ -66,8 +66,8 @@ type groupQueue struct {
 
 // branch has the waiting jobs of an account.
 type branch struct {
-	// inUse is a copy from usage. served makes branches take turns: a new branch comes last, but
-	// before the branch that got the latest slot. It is 0 below the level of groups, where age
+	// inUse is copied from usage. served makes branches take turns: a new branch comes last, except
+	// for the branch that got the latest slot. served is 0 below the level of groups, where age
 	// decides.
 	inUse  int
 	served uint64
@@ -147,7 +147,8 @@ func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch
 	b.setFirst()
 }
 
-// reorder must be called when the usage of a path has changed; granted: it has got a slot.
+// reorder must be called when the usage of a path has changed. granted means that the path received
+// a slot.
 func (q *groupQueue) reorder(p path, granted bool) {
 	q.reorderBranch(&q.high, p, 0, granted)
 	q.reorderBranch(&q.other, p, 0, granted)
@@ -178,11 +179,12 @@ func (b *branch) setFirst() {
 	}
 }
 
-// groupsExamined is how many of the first groups next examines for one that has no slot.
+// groupsExamined is how many groups at the front of the queue next searches for a group without a
+// slot.
 const groupsExamined = 32
 
-// next returns the next job of a queue that is not empty. Jobs of high priority come first, but if
-// they are dominant, a group without any slot gets one for a job of default priority.
+// next returns the next job of a non-empty queue. High-priority jobs come first, but if they are
+// dominant, a group without any slot gets a slot for a job of default priority.
 func (q *groupQueue) next(dominant bool) *waiter {
 	e := q.high.first
 	switch {

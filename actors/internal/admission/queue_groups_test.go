@@ -52,8 +52,8 @@ func TestConnectionsAreSharedByGroup(t *testing.T) {
 	wantAdmitted(t, s, at(3), map[string]int{"a/x": 4, "b/x": 4})
 }
 
-// A job that uses all connections to its host does not keep the next one out while a backlog for
-// another host takes every free slot.
+// A job that uses all connections to its host does not block the host's next job while a backlog
+// for a different host takes every free slot.
 func TestAConnectionIsReadyForTheNextSlot(t *testing.T) {
 	s := newScheduler(2, 8)
 	s.add(newRequest("large"))

@@ -47,7 +47,7 @@ func (s *slots) scheduleRenewal(ctx actor.Context) {
 }
 
 // demand sends each demand to the coordinator of its host, and reports whether this node granted
-// some itself.
+// any of them itself.
 func (s *slots) demand(ctx actor.Context, all []demand) (granted bool) {
 	if len(all) > 0 {
 		s.scheduleRenewal(ctx)

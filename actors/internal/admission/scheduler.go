@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// scheduler decides which waiting jobs run. It has no clock and sends nothing: the slots actor
-// does.
+// scheduler decides which waiting jobs run. It has no clock and sends no messages; the slots actor
+// provides both.
 type scheduler struct {
 	slots, hostConnections int
 	// nodes is the number of nodes that take work.
@@ -24,8 +24,9 @@ type scheduler struct {
 	// leases are the connections to hosts that coordinators granted to this node; for other hosts
 	// the limit is hostConnections.
 	leases map[string]hostLease
-	// clustered: the coordinator of a host is asked before its first job runs. asked has the time
-	// of each such request, toAsk the hosts to ask about now.
+	// clustered means that a host's coordinator is asked before the host's first job runs. asked
+	// has the time of each such request, and toAsk has the hosts whose requests are still to be
+	// sent.
 	clustered bool
 	asked     map[string]time.Time
 	toAsk     []string
@@ -41,33 +42,34 @@ type scheduler struct {
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
-	// perHost is the number of running jobs by host, queued that of jobs that wait for a slot or a
-	// connection, and connections that of connections that running jobs may have open.
+	// perHost, queued and connections count, for each host, the running jobs, the jobs that wait
+	// for a slot or a connection, and the connections that running jobs may have open.
 	perHost, queued, connections map[string]int
-	// queuedIn is queued by shard.
+	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
-	// busy is until when hosts asked for no requests.
+	// busy has the time until which each host asked for no requests.
 	busy map[string]time.Time
-	// pending counts the running jobs without a response by host; the slots of silent of them are
-	// lent. The jobs of overdrawn hosts are blocked because they may not borrow a slot.
+	// pending counts, by host, the running jobs that have no response yet; silent is how many of
+	// these jobs have lent their slots. The jobs of overdrawn hosts are blocked because they may
+	// not borrow a slot.
 	pending   map[string]int
 	silent    int
 	overdrawn map[string]bool
 	freed     freedSlots
-	// meanSize is the average size of the last jobs in bytes, sized their number.
+	// meanSize is the average size of recent jobs in bytes, and sized is the number of those jobs.
 	meanSize, sized int64
 }
 
 // freedSlots counts the slots that jobs of high and of other priority have freed.
 type freedSlots struct{ high, other int }
 
-// waiter is a waiting job. It is in the heap in, at the position index; queue is the queue that
-// the heap is part of, or nil.
+// waiter is a waiting job. The field in is the heap that holds it, and index is its position there;
+// queue is the queue that the heap is part of, or nil.
 type waiter struct {
 	request Request
 	tenant  *tenant
 	shard   int
-	// since is when it began to wait for a slot.
+	// since is when the job began to wait for a slot.
 	since time.Time
 	index int
 	in    *waiters
@@ -78,8 +80,9 @@ type waiter struct {
 type hostLease struct {
 	connections int
 	expires     time.Time
-	// surplus are the namespaces that have more than their share in the whole cluster, while another
-	// has less. exceededSince is since when this node has then run more jobs than the lease allows.
+	// surplus are the namespaces that have more than their share in the whole cluster, while
+	// another has less. exceededSince is when this node, in that situation, began to run more jobs
+	// than the lease allows.
 	surplus       []string
 	exceededSince time.Time
 }
@@ -95,8 +98,8 @@ func newScheduler(slots, hostConnections int) *scheduler {
 	}
 }
 
-// add queues a job, and replaces an earlier request. A running job keeps its slot, unless the
-// request comes from another actor: then the slot belonged to an actor that has ended.
+// add queues a job, replacing any earlier request. A running job keeps its slot, unless the request
+// comes from a different actor, which means that the slot's actor has ended.
 func (s *scheduler) add(w Request) {
 	if has, ok := s.running[w.ID]; ok && has.ReplyTo.Equal(w.ReplyTo) {
 		return
@@ -116,11 +119,11 @@ func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
 	return ok && w.ReplyTo.Equal(requester)
 }
 
-// remove removes a job; true if it was running.
+// remove removes a job and reports whether it was running.
 func (s *scheduler) remove(id string) bool {
 	if e, ok := s.byID[id]; ok {
 		s.drop(e)
-		// Another job may use the connection that this one was unblocked for.
+		// Another job may use the connection for which this job was unblocked.
 		s.unblock(e.request.Host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
 		s.leave(e.tenant)
@@ -172,7 +175,7 @@ func (s *scheduler) drop(e *waiter) {
 	}
 }
 
-// postpone makes a job wait for its time.
+// postpone delays a job until its NotBefore time.
 func (s *scheduler) postpone(e *waiter) { heap.Push(s.delayed, e) }
 
 // countQueued counts a job that begins (1) or ceases (-1) to wait for a slot or a connection.
@@ -193,8 +196,8 @@ func (s *scheduler) block(e *waiter) {
 }
 
 // unblock lets the first blocked job of a host wait for a slot again, if the host has a free
-// connection. The next job follows when this one has left the queue, because the order depends on
-// the slots in use.
+// connection. The next job is unblocked only after the first has left the queue, because the order
+// depends on the slots in use.
 func (s *scheduler) unblock(host string, now time.Time) {
 	q := s.blocked[host]
 	if q == nil || s.connections[host] >= s.limit(host, now) {
@@ -210,8 +213,8 @@ func (s *scheduler) unblock(host string, now time.Time) {
 	}
 }
 
-// highDominates reports whether a namespace's jobs of high priority have at least half of the slots
-// that other namespaces and its quota leave to it.
+// highDominates reports whether a namespace's high-priority jobs have at least half of the slots
+// available to the namespace, given its quota and the other namespaces.
 func (s *scheduler) highDominates(t *tenant) bool {
 	return 2*t.runningHigh >= min(t.limit, s.slots-(len(s.running)-t.running))
 }
@@ -223,7 +226,7 @@ func (s *scheduler) unblockAll(now time.Time) {
 	}
 }
 
-// setBusy sets until when no requests are sent to a host.
+// setBusy sets the time until which no requests are sent to a host.
 func (s *scheduler) setBusy(host string, until time.Time) {
 	if until.After(s.busy[host]) {
 		s.busy[host] = until

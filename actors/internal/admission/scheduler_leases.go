@@ -36,8 +36,8 @@ func (s *scheduler) unanswered(now time.Time) int {
 	return n
 }
 
-// refused reports whether the first demand for a host got no connection. The node that has them
-// all may be about to return them, for example when a job moved here.
+// refused reports whether the first demand for a host got no connection. The node that holds all
+// the connections may be about to release them, for example because a job moved here.
 func (s *scheduler) refused(l lease) bool {
 	_, first := s.asked[l.host]
 	return first && l.connections == 0 && s.queued[l.host] > 0
@@ -64,8 +64,8 @@ func (s *scheduler) leased(l lease, now time.Time) {
 	s.unneeded = append(s.unneeded, l.host)
 }
 
-// demands returns the demands for hosts that this node has or needs connections to, and for busy
-// hosts, so that coordinators tell other nodes.
+// demands returns the demands for hosts to which this node has or needs connections. It includes
+// busy hosts, so that their coordinators inform the other nodes.
 func (s *scheduler) demands(now time.Time) []demand {
 	out := s.quotaRenewals(now)
 	for host := range s.perHost {
@@ -128,7 +128,7 @@ func (s *scheduler) demand(host string, now time.Time) demand {
 	return d
 }
 
-// takeUrgent returns the demands that jobs, here or on other nodes, wait for.
+// takeUrgent returns the demands for which jobs on this or other nodes are waiting.
 func (s *scheduler) takeUrgent(now time.Time) []demand {
 	out := s.quotaDemands
 	for _, host := range s.toAsk {

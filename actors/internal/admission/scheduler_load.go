@@ -18,8 +18,9 @@ const (
 	maxSize       = 1 << 42
 )
 
-// load returns the load of the node, without what only the caller knows, and the work in the
-// shards that can move: those whose running jobs can all resume, and for which mayMove is true.
+// load returns the load of the node, except for the fields that only the caller knows, and the work
+// in the movable shards. A shard is movable if all its running jobs can resume and mayMove returns
+// true for it.
 func (s *scheduler) load(now time.Time, mayMove func(placement.Work) bool) (placement.Load, []placement.Work) {
 	l := placement.Load{Slots: s.slots, Running: len(s.running)}
 	work, pinned := map[int]placement.Work{}, map[int]bool{}
@@ -67,8 +68,8 @@ func (s *scheduler) runningByShard() map[int][]string {
 	return ids
 }
 
-// hold grants no slots to the jobs of a shard until unhold, so that nothing starts in it that a
-// move would interrupt.
+// hold withholds slots from the jobs of a shard until unhold is called, so that no job starts that
+// a move would interrupt.
 func (s *scheduler) hold(shard int) {
 	if s.held[shard] == nil {
 		s.held[shard] = &waiters{before: (*waiter).before}

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A running job that can resume is stopped in two cases: it has low priority and a job of high priority
-// in its namespace waits, or its namespace has borrowed the share of another one.
+// A running job that can resume is stopped in two cases: it has low priority and a high-priority
+// job in its namespace is waiting, or its namespace has borrowed another namespace's share.
 
 const (
 	// preemptAfter is how long a job of high priority waits for a slot to become free.
@@ -30,8 +30,8 @@ func (g *grant) preemptible() bool {
 	return g.progress.Priority == request.PriorityLow && g.interruptible()
 }
 
-// victim marks and returns the running job that matches and has the lowest priority, and among those
-// the one that has started last. It returns no job if none matches.
+// victim marks and returns the matching running job with the lowest priority, preferring the most
+// recently started. It returns no job if none matches.
 func (s *scheduler) victim(now time.Time, matches func(*grant) bool) []*grant {
 	var best *grant
 	for _, g := range s.running {
@@ -95,9 +95,10 @@ func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 // shortfall is a resource of which a namespace has less than its share.
 type shortfall struct {
 	tenant *tenant
-	// host is that of the connections. It is "" for slots, unless the next job needs a connection too.
+	// host is the host whose connections are lacking. It is "" if slots are lacking, unless the
+	// next job needs a connection too.
 	host string
-	// claims are those of all namespaces, with the number of their running jobs as inUse.
+	// claims has the claims of all namespaces, with the number of their running jobs as inUse.
 	claims []claim
 }
 
@@ -118,7 +119,7 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 			victims = append(victims, s.borrower(f, now)...)
 		}
 	}
-	// A namespace that waits on another node gets the connections above the lease of this one.
+	// A namespace that waits on another node gets the connections that exceed this node's lease.
 	for host, jobs := range s.perHost {
 		l := s.leases[host]
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && jobs > l.connections && !s.stopping(host, now) {
@@ -140,7 +141,8 @@ func (s *scheduler) stopping(host string, now time.Time) bool {
 	return false
 }
 
-// borrower returns a job of the namespace that exceeds its share most and has one that can be stopped.
+// borrower returns a stoppable job from the namespace that most exceeds its share, among the
+// namespaces that have such a job.
 func (s *scheduler) borrower(f shortfall, now time.Time) []*grant {
 	slices.SortStableFunc(f.claims, func(a, b claim) int { return cmp.Compare(b.excess(), a.excess()) })
 	for _, c := range f.claims {
@@ -192,7 +194,8 @@ func (s *scheduler) hostShortfalls(now time.Time) (out []shortfall) {
 		}
 		claims := s.hostClaims(host, blocked)
 		divide(s.limit(host, now), claims)
-		// Jobs with several connections close some without being stopped, so only their number counts.
+		// Jobs with several connections close some without being stopped, so only the number of
+		// jobs matters.
 		jobs := slices.Clone(claims)
 		for i := range jobs {
 			jobs[i].inUse = s.tenants[jobs[i].name].hosts[host].jobs

@@ -8,10 +8,10 @@ import "time"
 const (
 	// silentAfter is how long a job may wait for its first response before its slot is lent.
 	silentAfter = 3 * time.Second
-	// A host borrows no slot while maxPending of its jobs have no response, so that another silent
-	// host takes only a few.
+	// A host borrows no slot while maxPending of its jobs have no response, so that a second
+	// unresponsive host takes only a few slots.
 	maxPending = 4
-	// minLendable is how many slots may be lent on a node that has fewer.
+	// minLendable is how many slots may be lent on a node that has fewer slots than that.
 	minLendable = 32
 )
 

@@ -2,8 +2,8 @@ package admission
 
 import "time"
 
-// Running jobs share the connections to a host. A job that must reduce its connections closes some
-// first: only then can other jobs use them.
+// Running jobs share the connections to a host. When a job must reduce its connections, other jobs
+// can use them only after the job has closed them.
 
 // grant is a running job.
 type grant struct {
@@ -12,7 +12,8 @@ type grant struct {
 	shard  int
 	// since is when the job got its slot.
 	since time.Time
-	// responded: its host has responded, and progress is its last report. silent: its slot is lent.
+	// responded means that the job's host has responded; progress is then the job's last report.
+	// silent means that the job's slot is lent.
 	responded, silent bool
 	progress          Progress
 	// announced is the last message about how many connections the job may open; open is how many
@@ -27,8 +28,8 @@ type grant struct {
 	idle bool
 }
 
-// setIdle sets whether a running job needs connections. If it needs one again, it gets one at
-// once, whatever others have.
+// setIdle sets whether a running job needs connections. A job that needs a connection again gets
+// one immediately, regardless of how many other jobs have.
 func (s *scheduler) setIdle(id string, idle bool) {
 	g := s.running[id]
 	if g == nil || g.idle == idle {
@@ -70,9 +71,9 @@ func (s *scheduler) leaveHost(g *grant) {
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
-// usable returns how many connections to a host the jobs divide among themselves. If jobs wait for a
-// slot that another host may free, one connection stays unused: otherwise that slot would always go
-// to other hosts.
+// usable returns how many connections to a host the jobs divide among themselves. If jobs wait for
+// a slot that a job of a different host may free, one connection stays unused; otherwise that slot
+// would always go to other hosts.
 func (s *scheduler) usable(host string, now time.Time) int {
 	limit := s.limit(host, now)
 	if !s.hasSlot() && s.queued[host] > 0 && s.perHost[host] < len(s.running) {
@@ -97,14 +98,14 @@ func (s *scheduler) share(t *tenant, host string, now time.Time) int {
 	return max(1, part/max(1, jobs))
 }
 
-// contested reports whether a host has jobs of other namespaces than t.
+// contested reports whether a host has jobs of namespaces other than t.
 func (s *scheduler) contested(t *tenant, host string) bool {
 	use := t.hosts[host]
 	return use.jobs+use.queued < s.perHost[host]+s.queued[host]
 }
 
-// partOf returns a namespace's part of the connections to a host. Connections that nobody has claimed
-// are divided by weight too, because jobs find out by trying whether more of them help.
+// partOf returns a namespace's part of the connections to a host. Unclaimed connections are also
+// divided by weight, because jobs must try more connections to learn whether they help.
 func (s *scheduler) partOf(t *tenant, host string, connections int) int {
 	claims := s.hostClaims(host, func(t *tenant) int { return min(t.hosts[host].queued, s.freeSlots()) })
 	spare, weights := divide(connections, claims), 0
@@ -142,7 +143,7 @@ func (s *scheduler) owed(t *tenant, host string, now time.Time) int {
 	return max(0, min(use.wanted, use.jobs*s.share(t, host, now))-use.open)
 }
 
-// hasConnection reports whether a connection to a host is free, and not owed to another namespace
+// hasConnection reports whether a connection to a host is free, and not owed to a namespace other
 // than t.
 func (s *scheduler) hasConnection(t *tenant, host string, now time.Time) bool {
 	free := s.limit(host, now) - s.connections[host]

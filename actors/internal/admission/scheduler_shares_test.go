@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestConnectionsAreClosedFirst queues a job for a host whose connections another job has: it runs
-// when that job has closed some.
+// TestConnectionsAreClosedFirst queues a job for a host whose connections another job holds. The
+// queued job runs once the other job has closed some of them.
 func TestConnectionsAreClosedFirst(t *testing.T) {
 	s := newScheduler(5, 6)
 	s.add(newRequest("a"))
@@ -44,7 +44,8 @@ func TestConnectionsAreClosedFirst(t *testing.T) {
 	}
 }
 
-// TestDemandCoversTheLease: a demand has all connections that may be open when its answer arrives.
+// TestDemandCoversTheLease checks that a demand includes all connections that may be open when its
+// response arrives.
 func TestDemandCoversTheLease(t *testing.T) {
 	s := newScheduler(5, 2)
 	now := time.Now()
@@ -59,7 +60,7 @@ func TestDemandCoversTheLease(t *testing.T) {
 	}
 }
 
-// TestIdleJobsNeedNoConnection: a job gets the connections of an idle one.
+// TestIdleJobsNeedNoConnection checks that a job gets the connections of an idle job.
 func TestIdleJobsNeedNoConnection(t *testing.T) {
 	s := newScheduler(5, 6)
 	s.add(newRequest("a"))

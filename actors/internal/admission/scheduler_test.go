@@ -91,8 +91,8 @@ func TestSchedulerHold(t *testing.T) {
 	}
 }
 
-// TestSchedulerAskedTwice repeats a request: the last one counts while the job waits. It is
-// ignored while the job runs, unless it comes from a new actor.
+// TestSchedulerAskedTwice repeats a request. While the job waits, the last request takes
+// precedence. While the job runs, a request is ignored unless it comes from a new actor.
 func TestSchedulerAskedTwice(t *testing.T) {
 	a := newScheduler(1, 1)
 	a.add(newRequest("a", func(w *Request) { w.NotBefore = at(50) }))
@@ -291,11 +291,11 @@ func checkAdmit(t *rapid.T, a *scheduler, m *model, now time.Time, slots, hostCo
 		if free && m.mayRun(w, now, hostConnections) {
 			t.Fatalf("%s may run, a slot is free, and it waits", w.ID)
 		}
-		// Time alone will bring it up again.
+		// A timer will make the scheduler reconsider the job.
 		if until := w.NotBefore; until.After(now) && (a.next().IsZero() || a.next().After(latest(until, m.holds[w.Host]))) {
 			t.Fatalf("%s waits until %v and nobody will look", w.ID, until)
 		}
-		// Where the host is full, the end of one that runs will bring it up.
+		// If the host is full, the job is reconsidered when a running job ends.
 		full := m.onHost(w.Host) >= hostConnections
 		if until := m.holds[w.Host]; free && !full && until.After(now) && (a.next().IsZero() || a.next().After(latest(until, w.NotBefore))) {
 			t.Fatalf("%s is held until %v and nobody will look", w.ID, until)

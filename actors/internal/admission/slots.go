@@ -35,14 +35,15 @@ type slots struct {
 	scope       *owner.Scope
 	scheduler   *scheduler
 	coordinator *coordinator
-	// requested are the nodes that have not answered yet, each with the demands to send next, by
+	// requested has the nodes that have not responded yet, each with the demands to send next, by
 	// host.
 	requested map[string]map[string]demand
-	// next is the timer for the next delayed job, renewal for leases; nil if there is none.
+	// next is the timer for the next delayed job, and renewal is the timer for leases. Each is nil
+	// if not set.
 	next, renewal *time.Timer
-	// renewFastUntil is until when leases are renewed more often.
+	// renewFastUntil is the time until which leases are renewed more often.
 	renewFastUntil time.Time
-	// tick is the timer for onTick, or nil; tickSoon: it was set to tickInterval.
+	// tick is the timer for onTick, or nil. tickSoon means that the timer was set to tickInterval.
 	tick     *time.Timer
 	tickSoon bool
 	balancer *balancer
@@ -50,13 +51,13 @@ type slots struct {
 	proposed []string
 }
 
-// Messages to slots, and what it answers.
+// Messages to the slots actor, and its responses.
 type (
-	// Request requests a slot for a job. The answer is Granted.
+	// Request requests a slot for a job. The response is Granted.
 	Request struct {
 		// ID is qualified with the job's namespace.
 		ID string
-		// ReplyTo is the actor that gets the answer.
+		// ReplyTo is the actor that gets the response.
 		ReplyTo *actor.PID
 		// Host is the host that the job connects to.
 		Host string
@@ -84,7 +85,7 @@ type (
 		Connections int
 	}
 	// ConnectionsChanged tells a running job how many connections it may open from now on. The
-	// answer is ConnectionsClosed.
+	// response is ConnectionsClosed.
 	ConnectionsChanged struct {
 		ID          string
 		Connections int
@@ -112,8 +113,8 @@ type (
 	// Preempt asks a running job to release its slot and to request one again.
 	Preempt struct {
 		ID string
-		// AnyPriority: the slot is for another namespace. Otherwise the request is void unless the
-		// job still has low priority.
+		// AnyPriority means that the slot is needed for a different namespace. Otherwise the
+		// request applies only if the job still has low priority.
 		AnyPriority bool
 	}
 	// HostBusy reports that a host asked for no requests until a given time.
@@ -123,11 +124,11 @@ type (
 	}
 	// Reset removes all jobs: the actors that requested slots have ended.
 	Reset struct{}
-	// Explain asks why a job waits. The answer is Explanation.
+	// Explain asks why a job waits. The response is Explanation.
 	Explain struct{ ID string }
 	// Explanation has no text for a job that does not wait.
 	Explanation struct{ Text string }
-	// LeaseRequest has another node's demands for hosts that this node coordinates. The answer is
+	// LeaseRequest has another node's demands for hosts that this node coordinates. The response is
 	// a *clusterpb.HostLimitResult.
 	LeaseRequest struct {
 		// From is the name of the node that asks.
@@ -244,7 +245,7 @@ func (s *slots) onTopology(ctx actor.Context, topology *placement.Topology) {
 	}
 }
 
-// onTick does what depends on how long jobs have run or waited.
+// onTick does the work that depends on how long jobs have run or waited.
 func (s *slots) onTick(ctx actor.Context) {
 	stop(&s.tick)
 	s.tickSoon = false

@@ -17,18 +17,20 @@ type tenant struct {
 	// weight is at least 1.
 	weight int
 	quota
-	// jobs counts all jobs. queued of them wait for a slot, a connection or the quota.
+	// jobs counts all jobs, and queued counts those that wait for a slot, a connection or the
+	// quota.
 	jobs, queued, running, runningHigh int
-	// queuedIn is queued by shard; queuedHighIn counts only jobs of high priority.
+	// queuedIn counts the queued jobs by shard; queuedHighIn counts only high-priority jobs.
 	queuedIn, queuedHighIn map[int]int
 	usage                  usage
 	hosts                  map[string]hostUse
-	// recent is the moving average of running; sampled is running after the last call of admit.
+	// recent is the moving average of running; sampled is the value of running after the last call
+	// of admit.
 	recent  float64
 	sampled int
 	// served: a job has received a slot.
 	served bool
-	// belowSince is since when the namespace has had less than its share, or zero; overdue: that was
+	// belowSince is when the namespace fell below its share, or zero. overdue means that this was
 	// at least reclaimAfter ago.
 	belowSince time.Time
 	overdue    bool
@@ -36,7 +38,8 @@ type tenant struct {
 
 // hostUse counts a namespace's jobs for one host.
 type hostUse struct {
-	// jobs are running. They may have open connections, and could use wanted.
+	// jobs is the number of running jobs, open is how many connections they may have open, and
+	// wanted is how many they could use.
 	jobs, open, wanted int
 	queued             int
 }
@@ -64,8 +67,8 @@ func (s *scheduler) leave(t *tenant) {
 	}
 }
 
-// serve notes that a job of a namespace has received a slot. A new namespace starts level with the one
-// that has recently had the least, so that it has nothing to catch up on.
+// serve notes that a job of a namespace has received a slot. A new namespace starts with the lowest
+// recent usage of any namespace, so that it has nothing to catch up on.
 func (s *scheduler) serve(t *tenant) {
 	t.sampled++
 	if t.served {
@@ -116,8 +119,8 @@ func (t *tenant) countHost(host string, add hostUse) {
 	}
 }
 
-// whyBehind returns the end of an explanation for a resource of which the namespace has own of all in
-// use. It names no other namespace.
+// whyBehind returns the end of an explanation for a contested resource. own is how many units the
+// namespace has in use, and all is the total. The text names no other namespace.
 func (t *tenant) whyBehind(own, all int) string {
 	if own >= all {
 		return ""

@@ -61,8 +61,8 @@ func (s *scheduler) applyQuota(t *tenant, maxRunning int, now time.Time) {
 	}
 }
 
-// noteCapped examines the blocked jobs again when a namespace has reached its quota or has dropped
-// below it: a free connection may then be for another namespace than before.
+// noteCapped re-examines the blocked jobs when a namespace has reached its quota or has dropped
+// below it, because a free connection may then go to a different namespace.
 func (s *scheduler) noteCapped(t *tenant, now time.Time) {
 	if t.wasCapped != t.capped() {
 		t.wasCapped = t.capped()

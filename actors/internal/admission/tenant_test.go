@@ -115,7 +115,8 @@ var (
 	long  = simulatedJob{host: "h", duration: 10 * time.Hour, resumable: true}
 )
 
-// limits has the slots and host connections for a node that lacks one of them, or both.
+// limits has the numbers of slots and host connections for a node that is short of slots, of
+// connections, or of both.
 var limits = map[string]func(n int) (slots, connections int){
 	"slots":       func(n int) (int, int) { return n, 100 },
 	"connections": func(n int) (int, int) { return 100, n },

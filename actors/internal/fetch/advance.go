@@ -2,7 +2,7 @@ package fetch
 
 import "time"
 
-// What a worker does when it has finished a part.
+// This file decides what a worker does after it has finished a part.
 
 func (s *session) onAdvance(m advance) {
 	s.measure(m.worker)
@@ -14,8 +14,8 @@ func (s *session) onAdvance(m advance) {
 	s.reply(m, next, ok)
 }
 
-// release lets workers go on that were held, all of them or those that need not wait
-// any more. What another one was refused they get from the answer that they have.
+// release resumes held workers: all of them, or only those that no longer need to wait. They read
+// the parts that another worker was refused from their own open responses.
 func (s *session) release(all bool) {
 	held := s.held
 	s.held = nil
@@ -28,8 +28,8 @@ func (s *session) release(all bool) {
 	}
 }
 
-// working counts the workers that the server has answered. Others may be refused, so
-// that none of these retires in their favor.
+// working counts the workers that have a response from the server. The other workers may still be
+// refused, so no counted worker retires in their favor.
 func (s *session) working() int {
 	n := 0
 	for _, w := range s.workers {

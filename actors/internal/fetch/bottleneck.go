@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Bottleneck is what keeps a transfer from being faster.
+// Bottleneck is the factor that limits the speed of a transfer.
 type Bottleneck string
 
-// What may be the bottleneck. LimitUnknown is that of a transfer that has just begun.
+// The possible bottlenecks. A transfer that has just begun has LimitUnknown.
 const (
 	LimitUnknown Bottleneck = ""
 	Source       Bottleneck = "source"
@@ -16,24 +16,26 @@ const (
 	// Rate is the transfer's own rate limit, Link that of a network link.
 	Rate Bottleneck = "rate"
 	Link Bottleneck = "link"
-	// Connections: more of them might help, but it may not have more.
+	// Connections means that more connections might help, but the transfer may not open more.
 	Connections Bottleneck = "connections"
 )
 
-// waitSample is what the connections of a transfer do at one moment.
+// waitSample records what the connections of a transfer are doing at one moment.
 type waitSample struct {
 	At time.Time
 	// Bytes is how many were moved so far.
 	Bytes int64
-	// Connections is how many there are. So many of them wait for the source, for the
-	// transfer's own rate limit, and for that of a link; the others for the destination.
+	// Connections is the number of connections. Source, Rate and Link count those that wait for the
+	// source, the transfer's own rate limit, and a link's rate limit. The rest wait for the
+	// destination.
 	Connections, Source, Rate, Link int
 }
 
-// memory is how long a sample counts: after that its weight is about a third.
+// memory is the time after which the weight of a sample has fallen to about a third.
 const memory = 3 * time.Second
 
-// RecentSamples sums up samples, of which the latest count most. The zero value is ready.
+// RecentSamples aggregates samples, giving the most weight to the latest. The zero value is ready
+// to use.
 type RecentSamples struct {
 	last           waitSample
 	seconds, bytes float64
@@ -63,15 +65,15 @@ func (r *RecentSamples) add(s waitSample) {
 	r.last = s
 }
 
-// isLimited reports whether a rate limit is the bottleneck, its own or that of a link.
+// isLimited reports whether the bottleneck is a rate limit, of the transfer or of a link.
 func (r *RecentSamples) isLimited() bool {
 	limit := findBottleneck(r.waits, false, false)
 	return limit == Rate || limit == Link
 }
 
-// BottleneckReport is how a running transfer does.
+// BottleneckReport describes the performance of a running transfer.
 type BottleneckReport struct {
-	// PerSecond is how many bytes it moves.
+	// PerSecond is the transfer's speed in bytes per second.
 	PerSecond   int64
 	Connections int
 	Limit       Bottleneck
@@ -81,8 +83,8 @@ type BottleneckReport struct {
 	Leader string
 }
 
-// Report sums up for a transfer that may have so many connections, 0 for no bound, each of
-// which is one to its source or, if upload is set, to its destination.
+// Report summarizes the samples of a transfer. most is the transfer's connection limit, 0 for none.
+// The connections go to the source or, if upload is set, to the destination.
 func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 	out := BottleneckReport{Connections: r.last.Connections}
 	if r.seconds > 0 {
@@ -92,8 +94,8 @@ func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 	return out
 }
 
-// findBottleneck says what limits a transfer whose connections waited like this. Full tells that it
-// has all connections that it may have.
+// findBottleneck returns the bottleneck of a transfer whose connections had the wait times w. full
+// means that the transfer has reached its connection limit.
 func findBottleneck(w waits, full, upload bool) Bottleneck {
 	limit, longest := LimitUnknown, 0.0
 	for _, candidate := range []struct {

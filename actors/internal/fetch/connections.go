@@ -37,9 +37,9 @@ func (s *session) partAt(offset int64) (n int, ok bool) {
 	}
 }
 
-// start starts a worker on a run of parts. If connections that are added later may take some of
-// them, the first request asks only for the others, so that no answer is cut. A source that takes
-// long to answer is asked for all at once.
+// start starts a worker on a run of parts. If connections added later may take over some of the
+// parts, the first request omits those parts, so that no response is cut short. A source that is
+// slow to respond gets one request for the whole run.
 func (s *session) start(id, first, last int, resp *backend.Response) {
 	if s.share > 0 && last-first+1 >= 2*s.share && s.run.latency.Load() < int64(longLatency) {
 		last = first + s.share - 1
@@ -87,7 +87,7 @@ func (s *session) startNext() bool {
 // maxWorkers returns how many connections the transfer may have.
 func (s *session) maxWorkers() int { return s.withinShare(min(s.connectionLimit, s.tuner.Max())) }
 
-// spareWorkers returns how many more there may be for a moment.
+// spareWorkers returns how many extra workers may exist temporarily.
 func (s *session) spareWorkers() int {
 	if share := int(s.run.share.Load()); s.Connections > 0 || s.tuner.Max() < s.connectionLimit || share > 0 && share < s.connectionLimit+spareConnections {
 		return 0
@@ -95,8 +95,8 @@ func (s *session) spareWorkers() int {
 	return spareConnections
 }
 
-// stopNewest stops the newest connection that no reader waits for, after it has stored its bytes,
-// unless one is stopping already.
+// stopNewest stops the newest connection that no reader waits for, once it has stored its bytes. It
+// does nothing if a connection is already stopping.
 func (s *session) stopNewest() {
 	var newest *worker
 	for _, w := range s.workers {
@@ -128,8 +128,8 @@ func (s *session) withinShare(n int) int {
 	return n
 }
 
-// adjust adds connections. If there are too many, they stop after their current part, or at once
-// if other transfers wait for them.
+// adjust adds connections. Excess connections stop after their current part, or immediately if
+// other transfers wait for them.
 func (s *session) adjust() {
 	if len(s.workers) > s.withinShare(len(s.workers)) {
 		s.stopNewest()

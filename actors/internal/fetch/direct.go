@@ -54,9 +54,9 @@ type chunk struct {
 	err  *errcode.Error
 }
 
-// ReadDirect reads the bytes at the requested offset from the origin; they belong to gen. There
-// are none if none arrived before the context ended. Gen is nil if the transfer is not fetched
-// here, or if its store can be read, see [Readers.Await].
+// ReadDirect reads the bytes at the requested offset from the origin; they belong to gen. data is
+// empty if no bytes arrived before the context ended. gen is nil if the transfer is not fetched
+// here, or if its store is readable; see [Readers.Await].
 func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (data []byte, gen *transfer.Generation) {
 	s := r.session(id)
 	if s == nil || !s.buffered {
@@ -125,7 +125,7 @@ func (d *directReaders) end() {
 	d.working.Wait()
 }
 
-// begin starts work that end waits for; false after end was called.
+// begin starts work that end waits for. It returns false if end was already called.
 func (d *directReaders) begin(ctx context.Context, work func()) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -162,7 +162,7 @@ func (r *directReader) read(ctx context.Context, s *session, w ReadRequest) []by
 	}
 }
 
-// ask starts a request for the bytes; false if that is not allowed now.
+// ask starts a request for the bytes. It returns false if no request is allowed now.
 func (r *directReader) ask(s *session, w ReadRequest) bool {
 	if r.stop != nil {
 		r.stop()

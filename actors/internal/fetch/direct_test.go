@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// hidden is a rig whose store shows nothing of what it has.
+// hidden returns a rig whose store cannot be read back.
 func hidden(parts int) *rig {
 	r := newRig(parts, true)
 	r.cfg.Readers, r.cfg.ID, r.cfg.Serving = &Readers{}, "a", func() {}
@@ -22,7 +22,7 @@ func hidden(parts int) *rig {
 	return r
 }
 
-// readDirect reads as a reader does and checks the bytes. It tells how long the first took.
+// readDirect reads as a reader does and checks the bytes. It returns the time to the first byte.
 func (r *rig) readDirect(t *testing.T, offset, size int64) (first time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -46,9 +46,8 @@ func (r *rig) readDirect(t *testing.T, offset, size int64) (first time.Duration)
 	return first
 }
 
-// TestReadDirect seeks in a download whose store cannot be read: each time the first byte
-// takes as long as at the origin, and what is fetched for readers costs the download
-// nothing but time.
+// TestReadDirect seeks in a download whose store cannot be read. After each seek, the first byte
+// takes as long as at the origin, and fetching for readers costs the download only time.
 func TestReadDirect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(800)
@@ -72,8 +71,8 @@ func TestReadDirect(t *testing.T) {
 	})
 }
 
-// TestDirectReaderLeaves ends the request of a reader at once when it leaves, and after a
-// while when it is not heard of any more.
+// TestDirectReaderLeaves checks that a reader's request ends immediately when the reader leaves,
+// and after a timeout when the reader goes silent.
 func TestDirectReaderLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(4000)
@@ -96,8 +95,8 @@ func TestDirectReaderLeaves(t *testing.T) {
 	})
 }
 
-// TestReadDirectFails lets the origin refuse readers, and then break off: they go on as
-// soon as it serves them again.
+// TestReadDirectFails has the origin refuse readers, and then abort its responses. The readers
+// resume as soon as the origin serves them again.
 func TestReadDirectFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(800)
@@ -123,8 +122,8 @@ func TestReadDirectFails(t *testing.T) {
 	})
 }
 
-// TestReadDirectChanged replaces the content while a connection still brings the old one:
-// the reader finds out, and the download does not go on for long with what nobody can read.
+// TestReadDirectChanged replaces the content while a connection still delivers the old version. The
+// reader detects the change, and the download soon stops fetching the unreadable version.
 func TestReadDirectChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(800)

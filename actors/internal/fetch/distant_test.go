@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	// firstWindow is how many bytes a new connection has under way, fullWindow how many it has in
-	// the end.
+	// firstWindow is how many bytes a new connection has in flight, and fullWindow is how many it
+	// eventually has.
 	firstWindow = 10 * 1460
 	fullWindow  = 768 << 10
 )
 
-// distant is a source with a long round trip. A new connection takes one before its request, and
-// its rate rises with the bytes that have arrived, as in the slow start of TCP. It is used again
-// if its answer was read to the end; otherwise what was under way is lost.
+// distant is a source with a long round trip. A new connection needs one round trip before its
+// request, and its rate rises with the bytes received, as in TCP slow start. A connection is reused
+// if its response was read to the end; otherwise the bytes in flight are lost.
 type distant struct {
 	*actorstest.Source
 	roundTrip time.Duration
-	// rate is that of all connections together, in bytes a second.
+	// rate is the total rate of all connections, in bytes per second.
 	rate int64
 
 	mu sync.Mutex // guards what follows
-	// idle has the windows of connections that can be used again, opened counts all.
+	// idle has the windows of reusable connections; opened counts all connections.
 	idle   []int64
 	opened int
 	// free is when the link will have moved what was read so far.
@@ -49,7 +49,7 @@ func (d *distant) Open(ctx context.Context, req backend.Request) (*backend.Respo
 	return resp, err
 }
 
-// connect returns the window of a connection, and the time until it brings an answer.
+// connect returns the window of a connection, and the time until it delivers a response.
 func (d *distant) connect() (window int64, wait time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -72,7 +72,7 @@ func (d *distant) move(n int) time.Duration {
 	return time.Until(d.free)
 }
 
-// distantBody is an answer of a distant source. Left is what was not read yet.
+// distantBody is a response of a distant source. left is the amount not yet read.
 type distantBody struct {
 	io.ReadCloser
 	source       *distant
@@ -99,8 +99,8 @@ func (b *distantBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// TestDistantSource fetches from a source 40 ms away. A link without connections that start slowly
-// would need 0.77 s at the lesser rate and 0.13 s at the other; the first answer takes 0.08 s.
+// TestDistantSource fetches from a source 40 ms away. Without slow start, the link would need 0.77
+// s at the lower rate and 0.13 s at the higher; the first response takes 0.08 s.
 func TestDistantSource(t *testing.T) {
 	tests := []struct {
 		rate int64
@@ -137,8 +137,8 @@ func TestDistantSource(t *testing.T) {
 	}
 }
 
-// TestFirstConnections counts the requests 40 ms after the first answer: more are made so soon only
-// if that took long and its content comes slowly.
+// TestFirstConnections counts the requests 40 ms after the first response. More requests are sent
+// that early only if the response took long and its content arrives slowly.
 func TestFirstConnections(t *testing.T) {
 	tests := map[string]struct {
 		delay time.Duration
@@ -174,7 +174,7 @@ func TestFirstConnections(t *testing.T) {
 	}
 }
 
-// TestSlowAnswersAreFew fetches from a source that takes long for each answer: each connection makes
+// TestSlowAnswersAreFew fetches from a source that is slow to respond. Each connection makes only
 // one request.
 func TestSlowAnswersAreFew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -86,8 +86,7 @@ func (r *rig) fetch() {
 	Fetch(r.run, r.cfg)
 }
 
-// again is what the owner of a failed session does: a new run with what the store
-// has.
+// again starts a new run from the stored parts, as the owner of a failed session does.
 func (r *rig) again() {
 	r.run.Stop()
 	r.run.Wait()
@@ -139,8 +138,7 @@ func (r *rig) stored() error {
 	return nil
 }
 
-// draw makes a source of any shape: whatever it does, it serves something now
-// and then.
+// draw generates a source with random behavior that always serves some bytes eventually.
 func draw(t *rapid.T) func(int, backend.Request) actorstest.Answer {
 	answers := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) actorstest.Answer {
 		a := actorstest.Answer{Delay: time.Duration(rapid.IntRange(0, 200).Draw(t, "delay")) * time.Millisecond}
@@ -168,16 +166,15 @@ func draw(t *rapid.T) func(int, backend.Request) actorstest.Answer {
 	}
 }
 
-// TestAnyShapeOfSource fetches from sources that reset, stall, answer less than
-// asked, forget what ranges are, or refuse: in the end every part was stored,
-// and none was reported twice.
+// TestAnyShapeOfSource fetches from sources that reset, stall, send less than requested, stop
+// supporting ranges, or refuse. In the end every part must be stored, and none reported twice.
 func TestAnyShapeOfSource(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		script := draw(rt)
 		size := rapid.Int64Range(1, 12*partSize).Draw(rt, "size")
 		buffered := rapid.Bool().Draw(rt, "buffered")
 		connections := rapid.IntRange(0, 4).Draw(rt, "connections")
-		// rapid's own T is not for use in a bubble: the outcome is carried out.
+		// rapid.T must not be used in a synctest bubble, so the result is passed out in a variable.
 		var problem error
 		synctest.Test(t, func(*testing.T) {
 			r := newRigSize(size, buffered)
@@ -215,9 +212,9 @@ func TestAnyShapeOfSource(t *testing.T) {
 	})
 }
 
-// TestShareBoundsConnections lets every connection be as slow, so that more of
-// them help: never are there more than asked for, and never more than the host's
-// share, which may change meanwhile.
+// TestShareBoundsConnections makes all connections equally slow, so that adding connections helps.
+// Their number must never exceed the requested limit or the host's share, which may change during
+// the test.
 func TestShareBoundsConnections(t *testing.T) {
 	tests := map[string]struct{ connections, share, least, most int }{
 		"automatic":       {0, 0, 6, 16},
@@ -266,8 +263,8 @@ func TestShareFalls(t *testing.T) {
 	})
 }
 
-// TestShareFallsWithinAPart has others wait for a connection: it is closed long before the
-// part that it fetches is whole, and not a byte is lost.
+// TestShareFallsWithinAPart has other transfers wait for a connection. The connection must close
+// long before its part is complete, without losing a byte.
 func TestShareFallsWithinAPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(64, false)
@@ -289,8 +286,8 @@ func TestShareFallsWithinAPart(t *testing.T) {
 	})
 }
 
-// TestRateLimit fetches at a limit that is changed on the way, in both
-// directions: the time is what it must be, and no connection is lost.
+// TestRateLimit raises and lowers the rate limit during a fetch. The fetch must take the expected
+// time and lose no connection.
 func TestRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(64, false)
@@ -306,7 +303,8 @@ func TestRateLimit(t *testing.T) {
 		if err := r.stored(); err != nil {
 			t.Fatal(err)
 		}
-		// 10 parts at first, 16 at once, 38 at twice the rate, give or take bursts.
+		// 10 parts at the initial rate, 16 immediately, and 38 at twice the rate, give or take
+		// bursts.
 		if took := time.Since(began); took < 22*time.Second || took > 32*time.Second {
 			t.Errorf("it took %v", took)
 		}
@@ -318,8 +316,8 @@ func TestRateLimit(t *testing.T) {
 	})
 }
 
-// TestPanicsReachTheOwner lets source and store panic in a worker, or in the
-// background: the session's caller gets it, and nobody is left behind.
+// TestPanicsReachTheOwner has the source and the store panic in a worker, or in the background. The
+// panic must reach the session's caller, and no goroutine may leak.
 func TestPanicsReachTheOwner(t *testing.T) {
 	type fault struct {
 		op   storagetest.Op
@@ -369,8 +367,8 @@ func TestPanicsReachTheOwner(t *testing.T) {
 	}
 }
 
-// TestStop ends a session at any time: it returns at once, and a bubble tells
-// by itself whether a goroutine is left.
+// TestStop stops a session at any time. The session must return immediately; the synctest bubble
+// detects leaked goroutines.
 func TestStop(t *testing.T) {
 	for _, after := range []time.Duration{0, time.Millisecond, 70 * time.Millisecond, 3 * time.Second} {
 		t.Run(after.String(), func(t *testing.T) {
@@ -402,9 +400,9 @@ func TestStop(t *testing.T) {
 	}
 }
 
-// TestInterruptionsCostNoBytes stops a slow session again and again: nothing is
-// fetched twice. What the store has at any moment, as after a kill, is short of what
-// was received by half a second of each connection.
+// TestInterruptionsCostNoBytes stops a slow session repeatedly and checks that nothing is fetched
+// twice. At any moment, as after a kill, the store lags behind the received bytes by half a second
+// of each connection.
 func TestInterruptionsCostNoBytes(t *testing.T) {
 	for _, connections := range []int{1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
@@ -433,7 +431,7 @@ func TestInterruptionsCostNoBytes(t *testing.T) {
 	}
 }
 
-// kept is how many bytes the store would show to somebody else.
+// kept returns how many bytes another user of the store would see.
 func (r *rig) kept(t *testing.T) (n int64) {
 	parts, err := r.objects.ListParts(t.Context(), storage.Upload(r.cfg.Gen.Upload))
 	if err != nil {
@@ -445,9 +443,9 @@ func (r *rig) kept(t *testing.T) (n int64) {
 	return n
 }
 
-// TestSlowPartsMakeShortJournals counts how often the parts of a slow source are
-// stored: a store reads a hundred entries for each part, and those that interruptions
-// add have to fit as well.
+// TestSlowPartsMakeShortJournals counts how often the parts of a slow source are stored. A store
+// reads a hundred entries for each part, and that limit must also cover the entries that
+// interruptions add.
 func TestSlowPartsMakeShortJournals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRigSize(4<<20, false)
@@ -460,8 +458,8 @@ func TestSlowPartsMakeShortJournals(t *testing.T) {
 	})
 }
 
-// TestFinishStoresWhatThereIs ends a slow session in good order: at once, and what
-// was received counts.
+// TestFinishStoresWhatThereIs ends a slow session gracefully. The session must end immediately and
+// keep the received bytes.
 func TestFinishStoresWhatThereIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRigSize(10<<20, false)
@@ -487,8 +485,7 @@ func TestFinishStoresWhatThereIs(t *testing.T) {
 	})
 }
 
-// TestKeptAnswer uses the answer that is open already, where it fits, and closes
-// it where it does not.
+// TestKeptAnswer checks that an already open response is used if it fits, and closed otherwise.
 func TestKeptAnswer(t *testing.T) {
 	tests := map[string]struct {
 		offset   int64
@@ -541,7 +538,7 @@ func TestKeptAnswer(t *testing.T) {
 	}
 }
 
-// TestKeepAfterStop closes an answer that comes too late.
+// TestKeepAfterStop checks that a response that arrives too late is closed.
 func TestKeepAfterStop(t *testing.T) {
 	r := newRig(1, false)
 	resp, err := r.source.Open(t.Context(), backend.Request{Length: content.UnknownSize})
@@ -557,8 +554,7 @@ func TestKeepAfterStop(t *testing.T) {
 	}
 }
 
-// TestUnknownLength fetches a stream that says nothing of its length, of many
-// sizes around a part's.
+// TestUnknownLength fetches streams of unknown length, in many sizes close to the part size.
 func TestUnknownLength(t *testing.T) {
 	for _, size := range []int64{0, 1, partSize - 1, partSize, partSize + 1, 3 * partSize} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {

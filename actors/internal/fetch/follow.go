@@ -7,11 +7,11 @@ import (
 	"godwit/storage/backend"
 )
 
-// Follower is a source that may copy the bytes of another transfer, in the order in which they
-// arrive there. One connection is enough for it.
+// Follower is a source that may copy the bytes of another transfer, in the order in which that
+// transfer receives them. A Follower needs only one connection.
 type Follower interface {
 	backend.Backend
-	// Leader returns the id of that transfer, "" if there is none.
+	// Leader returns the id of the transfer that is copied from, or "" if there is none.
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.
 	Has(offset int64) bool
@@ -45,7 +45,7 @@ func (s *session) takeOffered(worker int) (part int, ok bool) {
 	return 0, false
 }
 
-// isOffered reports whether parts can be copied now, but not the given one.
+// isOffered reports whether some parts can be copied now while the given part cannot.
 func (s *session) isOffered(instead int) bool {
 	f := s.follows()
 	if f == nil || s.Hash || s.offers(f, instead) {

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// hasher computes the digests of content that arrives in order, and their state after each part,
-// so that another process can continue.
+// hasher computes the digests of content that arrives in order. It also provides their state after
+// each part, so that another process can resume hashing.
 type hasher struct {
 	h    *content.Digester
 	done int64
@@ -34,7 +34,7 @@ func (h *hasher) add(offset int64, data []byte) (state []byte, done int64) {
 	return h.h.State(), h.done
 }
 
-// asError returns an error of a source as one with a code.
+// asError converts an error of a source to an error with a code.
 func asError(err error) *errcode.Error {
 	panics.Raise(err) // a panic is not a lost connection
 	var te *errcode.Error

@@ -6,8 +6,8 @@ import (
 	"godwit/storage"
 )
 
-// Memory has small content between Fetch and Complete, when there is no upload. It is a buffer of
-// Pool, and returned by whoever takes it.
+// Memory holds small content between Fetch and Complete, when there is no upload. The content is a
+// buffer from Pool; the caller that takes the buffer must return it.
 type Memory struct {
 	Pool        *storage.BufferPool
 	ContentType string
@@ -40,7 +40,7 @@ func (m *Memory) Take() []byte {
 	return taken
 }
 
-// Drop returns the content, also if it arrives later.
+// Drop returns the buffer to the pool, even if the content arrives later.
 func (m *Memory) Drop() {
 	if m == nil {
 		return

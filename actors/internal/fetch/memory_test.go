@@ -6,7 +6,7 @@ import (
 	"godwit/storage"
 )
 
-// TestMemoryIsReturned checks that the pool gets each buffer back, whoever has it last.
+// TestMemoryIsReturned checks that each buffer returns to the pool, regardless of its last holder.
 func TestMemoryIsReturned(t *testing.T) {
 	pool := storage.NewBufferPool(1 << 20)
 	get := func() []byte {

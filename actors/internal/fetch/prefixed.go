@@ -16,15 +16,15 @@ import (
 // comparedBytes is how many of the last stored bytes are compared with the source.
 const comparedBytes = 64 << 10
 
-// Prefixed is a source whose first bytes are in a store already. It reads them from there after
-// Confirm has checked that they belong to the content.
+// Prefixed is a source whose first bytes are already in a store. It reads those bytes from the
+// store after Confirm has checked that they belong to the content.
 type Prefixed struct {
 	backend.Backend
 	Store storage.ObjectStore
 	Name  string
 	// HasChecksum: a declared checksum will be checked in the end.
 	HasChecksum bool
-	// Owned: the stored bytes are replaced by the result, which must therefore begin with them.
+	// Owned means that the result replaces the stored bytes, and must therefore begin with them.
 	Owned bool
 
 	// size is how many bytes are read from the store; answer is the source's response for the
@@ -121,8 +121,8 @@ func (p *Prefixed) openSingle(ctx context.Context, req backend.Request) (*backen
 	return answer, nil
 }
 
-// overlapped reads stored bytes up to start, and from there on a source whose bytes must equal the
-// stored ones up to end.
+// overlapped reads stored bytes up to start, and then reads from a source. The source's bytes must
+// equal the stored bytes up to end.
 type overlapped struct {
 	response       *backend.Response
 	source, stored io.ReadCloser

@@ -25,8 +25,8 @@ type ReadRequest struct {
 }
 
 // Await waits until the byte at the requested offset can be read from the store, and returns the
-// end of the readable bytes, or 0 if the context ended first. Gen is the generation of the bytes,
-// without its ledger; nil if the transfer is not fetched here.
+// end of the readable bytes, or 0 if the context ended first. gen is the generation of the bytes,
+// without its ledger, or nil if the transfer is not fetched here.
 func (r *Readers) Await(ctx context.Context, id string, w ReadRequest) (end int64, gen *transfer.Generation) {
 	s := r.session(id)
 	if s == nil {
@@ -86,9 +86,10 @@ func (r *Readers) serve(id string, s *session) (end func()) {
 }
 
 const (
-	// maxReaders is how many readers of a transfer are served first; others read what is there.
+	// maxReaders is how many readers of a transfer get priority; further readers read only the
+	// available bytes.
 	maxReaders = 8
-	// readerTimeout is how long a request is valid that is not repeated.
+	// readerTimeout is how long a request stays valid unless it is repeated.
 	readerTimeout = 10 * time.Second
 	// spareConnections are for readers while other connections are stopping.
 	spareConnections = 2
@@ -96,19 +97,20 @@ const (
 	maxReadable = 4 << 20
 )
 
-// Messages from readers, and from workers that they wait for.
+// Messages from readers, and from the workers that readers wait for.
 type (
 	readRequested struct {
 		ReadRequest
 		found chan<- int64
 	}
 	readerLeft struct{ reader string }
-	// bytesFlushed says what of a worker's part can be read back already.
+	// bytesFlushed reports how much of a worker's part can already be read back.
 	bytesFlushed struct {
 		worker *worker
 		span
 	}
-	// tailFetched reports that a worker has reached the end of the part in whose middle it began.
+	// tailFetched reports that a worker that began in the middle of a part has reached the part's
+	// end.
 	tailFetched struct{ worker *worker }
 )
 
@@ -131,7 +133,8 @@ func (s *session) onReadRequest(m readRequested) {
 	s.serveReaders()
 }
 
-// serveReaders answers readers whose bytes are available, and fetches those of the others.
+// serveReaders responds to readers whose bytes are available, and fetches the bytes for the other
+// readers.
 func (s *session) serveReaders() {
 	s.updateWanted() // workers of earlier requests are free
 	for name, r := range s.readers {
@@ -160,7 +163,7 @@ func (s *session) readable(offset int64) int64 {
 	return end
 }
 
-// readableInPart is readable within one part.
+// readableInPart is like readable, but stays within one part.
 func (s *session) readableInPart(at int64) int64 {
 	n := s.partOf(at)
 	from, size := s.Gen.Plan.Part(n)
@@ -176,8 +179,8 @@ func (s *session) readableInPart(at int64) int64 {
 	return end
 }
 
-// partOf returns the part with a byte. The size of the content is known, so all parts but the last
-// have the same size.
+// partOf returns the part that contains offset. The size of the content is known, so all parts but
+// the last have the same size.
 func (s *session) partOf(offset int64) int { return int(offset/s.Gen.Plan.PartSize) + 1 }
 
 // workerSpan returns the range that a worker fetches.
@@ -242,8 +245,8 @@ func (s *session) fetchFrom(offset int64) {
 	s.startWorker(id, work, nil)
 }
 
-// updateWanted tells workers which of their bytes readers wait for, so that these are flushed at
-// once.
+// updateWanted tells workers which of their bytes readers are waiting for, so that those bytes are
+// flushed immediately.
 func (s *session) updateWanted() {
 	for _, w := range s.workers {
 		wanted := int64(-1)

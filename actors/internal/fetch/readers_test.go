@@ -16,8 +16,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// latency and testRate are those of a far origin: each connection brings a part in a quarter
-// of a second.
+// latency and testRate model a distant origin: each connection delivers a part in a quarter of a
+// second.
 const (
 	latency  = 50 * time.Millisecond
 	testRate = 4 * partSize
@@ -31,8 +31,8 @@ func readable(parts int) *rig {
 	return r
 }
 
-// read waits for bytes as a reader does and checks them. It tells how long the first
-// byte and all of them took.
+// read waits for bytes as a reader does and checks them. It returns the times to the first byte and
+// to the last byte.
 func (r *rig) read(t *testing.T, reader string, offset, size, ahead int64) (first, all time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -61,9 +61,9 @@ func (r *rig) read(t *testing.T, reader string, offset, size, ahead int64) (firs
 	return first, time.Since(began)
 }
 
-// TestReadersComeFirst seeks all over a running download: the first byte takes hardly
-// longer than at the origin, however many connections there are, and everything is
-// stored in the end.
+// TestReadersComeFirst seeks throughout a running download. The first byte must take barely longer
+// than at the origin, regardless of the number of connections, and everything must be stored in the
+// end.
 func TestReadersComeFirst(t *testing.T) {
 	for _, connections := range []int{0, 1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {
@@ -101,7 +101,8 @@ func TestReadersComeFirst(t *testing.T) {
 	}
 }
 
-// TestReadAhead reads in a row, faster than one connection brings bytes: others help.
+// TestReadAhead reads sequentially, faster than one connection can deliver, so other connections
+// must help.
 func TestReadAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readable(2000)
@@ -116,7 +117,7 @@ func TestReadAhead(t *testing.T) {
 	})
 }
 
-// TestReadersShare lets a reader in a row and one that seeks ask at the same time.
+// TestReadersShare runs a sequential reader and a seeking reader concurrently.
 func TestReadersShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readable(2000)
@@ -144,8 +145,8 @@ func TestReadersShare(t *testing.T) {
 	})
 }
 
-// TestReadersGetTheAllowance seeks while a rate limit holds many connections back: the
-// reader does not queue behind them.
+// TestReadersGetTheAllowance seeks while a rate limit delays many connections. The reader must not
+// queue behind them.
 func TestReadersGetTheAllowance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readable(800)
@@ -163,7 +164,7 @@ func TestReadersGetTheAllowance(t *testing.T) {
 	})
 }
 
-// TestReaderOfNothing asks where nobody fetches, and when the time is over.
+// TestReaderOfNothing waits for a transfer that is not being fetched, and waits past the deadline.
 func TestReaderOfNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readable(10)

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Receive reads the kept response, which has the whole content, into buf. Received counts the
-// bytes.
+// Receive reads the kept response, which has the whole content, into buf. It calls received to
+// count the bytes.
 func (r *Run) Receive(buf []byte, received func(n int64)) *errcode.Error {
 	resp := r.Take()
 	if resp == nil {

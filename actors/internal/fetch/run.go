@@ -10,7 +10,7 @@ import (
 	"godwit/storage/backend"
 )
 
-// Run is the running work of a transfer between two halts. Its context ends with Stop; Wait
+// Run is the work that a transfer does between two halts. Stop cancels its context, and Wait
 // returns when all its work has ended.
 type Run struct {
 	ctx    context.Context
@@ -23,14 +23,14 @@ type Run struct {
 	// which a sync.WaitGroup does not allow.
 	working int
 	idle    chan struct{}
-	// connected is the number of connections; closed, if not nil, is called when they are within
-	// the share.
+	// connected is the number of connections; closed, if not nil, is called when that number is
+	// within the share.
 	connected int
 	closed    func()
 	recent    RecentSamples
 
-	// wire counts received or sent bytes that were not taken yet; flight those that are not stored
-	// or confirmed yet; ever all of them.
+	// wire counts the received or sent bytes that TakeOnWire has not returned yet, flight counts
+	// the bytes not yet stored or confirmed, and ever counts all bytes.
 	wire, flight, ever atomic.Int64
 	// atSource, atLimiter and onPath count connections that wait for the source, the limiter and
 	// the path.
@@ -47,7 +47,7 @@ type Run struct {
 	limiterTurn chan struct{}
 	// path is the network path, nil for no limit.
 	path Path
-	// permit returns when the node may move bytes; nil if it always may.
+	// permit blocks until the node may move bytes. It is nil if the node always may.
 	permit func(context.Context) error
 }
 
@@ -60,11 +60,11 @@ type Path interface {
 }
 
 // minBurst is the smallest burst of a rate limit. It is small because a change of the limit does
-// not apply to what already waits.
+// not apply to bytes that are already waiting.
 const minBurst = 4 << 10
 
-// restShare is how much smaller the bursts are for bytes that no reader waits for: while one
-// waits, it gets nearly the whole rate.
+// restShare divides the burst for bytes that no reader waits for, so that a waiting reader gets
+// nearly the whole rate.
 const restShare = 8
 
 // NewRun returns a run that ends with the parent context at the latest.
@@ -140,8 +140,8 @@ func (r *Run) Stop() {
 	}
 }
 
-// Finish starts no new parts, and stores those in flight: incomplete if the store can continue
-// them, otherwise when they are complete. Then Wait returns.
+// Finish prevents new parts from starting. Parts in flight are stored incomplete if the store can
+// resume them, and otherwise once they are complete. Wait then returns.
 func (r *Run) Finish() { r.finishing.Store(true) }
 
 // Finishing reports whether nothing new may start.
@@ -158,7 +158,7 @@ func (r *Run) Sent(n int) error {
 // ChunkSize returns how many of n bytes to send at once, so that the rate is even.
 func (r *Run) ChunkSize(n int) int { return r.step(n, true) }
 
-// step is ChunkSize for bytes that a reader waits for, and returns less for others.
+// step is like ChunkSize if a reader waits for the bytes, and returns a smaller size otherwise.
 func (r *Run) step(n int, wanted bool) int {
 	if r.path != nil {
 		n = r.path.ChunkSize(n)
@@ -176,8 +176,8 @@ func (r *Run) step(n int, wanted bool) int {
 // Through sets the network path. It must be called before anything is moved.
 func (r *Run) Through(p Path) { r.path = p }
 
-// Require makes each chunk wait until permit returns. After an error the run waits for its end.
-// Require must be called before anything is moved.
+// Require makes each chunk wait until permit returns. If permit fails, the chunk waits until the
+// run ends. Require must be called before any bytes are moved.
 func (r *Run) Require(permit func(context.Context) error) { r.permit = permit }
 
 // RemoveInFlight subtracts n bytes from those in flight.
@@ -220,14 +220,14 @@ func (r *Run) total() int64 { return r.ever.Load() }
 
 func (r *Run) limited() bool { return r.limiter.Limit() != rate.Inf }
 
-// OnWire returns the same bytes without resetting the count.
+// OnWire is like TakeOnWire, but does not reset the count.
 func (r *Run) OnWire() int64 { return r.wire.Load() }
 
 // InFlight returns the number of bytes that are not stored or confirmed yet.
 func (r *Run) InFlight() int64 { return r.flight.Load() }
 
-// Share limits the connections from now on. Closed, if not nil, is called once there are no more
-// than that, unless the share changes before.
+// Share limits the number of connections from now on. closed, if not nil, is called once the run is
+// within the limit, unless the share changes first.
 func (r *Run) Share(connections int, closed func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -236,7 +236,7 @@ func (r *Run) Share(connections int, closed func()) {
 	r.checkShare()
 }
 
-// Connected sets the number of connections. A new one must be counted before Connections is
+// Connected sets the number of connections. A new connection must be counted before Connections is
 // called, because the share may change at any time.
 func (r *Run) Connected(n int) {
 	r.mu.Lock()
@@ -252,8 +252,9 @@ func (r *Run) checkShare() {
 	}
 }
 
-// wait waits until the limits and the permit allow n bytes. Wanted bytes, for which a reader waits,
-// overtake the others. hurry, if not nil, makes them wanted. It fails only when the run ends.
+// wait blocks until the limits and the permit allow n bytes. Wanted bytes, for which a reader is
+// waiting, take precedence. A signal on hurry, which may be nil, marks the bytes as wanted. wait
+// fails only when the run ends.
 func (r *Run) wait(n int, wanted bool, hurry <-chan struct{}) error {
 	err := r.awaitLimits(n, wanted, hurry)
 	if err == nil && r.permit != nil && r.permit(r.ctx) != nil {
@@ -303,7 +304,7 @@ func (r *Run) awaitLimits(n int, wanted bool, hurry <-chan struct{}) error {
 	return nil
 }
 
-// Limit sets the rate in bytes a second; 0 is no limit.
+// Limit sets the rate in bytes per second; 0 means no limit.
 func (r *Run) Limit(bytesPerSecond int64) {
 	if bytesPerSecond <= 0 {
 		r.limiter.SetLimit(rate.Inf)

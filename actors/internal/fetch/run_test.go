@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// TestRunWaits begins work while somebody waits: Wait returns when there is none
-// at some moment, and never before.
+// TestRunWaits begins work during a call of Wait. Wait must return once no work is running, and
+// never earlier.
 func TestRunWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRun(context.Background())
@@ -34,7 +34,7 @@ func TestRunWaits(t *testing.T) {
 	})
 }
 
-// TestRunBearsWorkAndWaiting begins and waits from many goroutines at once.
+// TestRunBearsWorkAndWaiting calls Begin and Wait from many goroutines concurrently.
 func TestRunBearsWorkAndWaiting(t *testing.T) {
 	r := NewRun(context.Background())
 	var all sync.WaitGroup

@@ -14,20 +14,22 @@ import (
 )
 
 const (
-	// inFlight is the limit for bytes in parts that are not stored yet, which a crash may cost.
+	// inFlight limits the bytes in parts that are not stored yet, and that a crash may therefore
+	// lose.
 	inFlight = 64 << 20
 	// minPartsInFlight is how many parts may be in flight however large they are.
 	minPartsInFlight = 2
-	// maxConnections is the automatic limit.
+	// maxConnections is the connection limit in automatic mode.
 	maxConnections = 16
 	// sampleInterval is how often the number of connections is adjusted.
 	sampleInterval = 50 * time.Millisecond
-	// firstSample is when it is adjusted first if the first response took longer than sampleInterval:
-	// new connections to such a source need long as well.
+	// firstSample is the time of the first adjustment if the first response took longer than
+	// sampleInterval, because new connections to such a source are also slow to start.
 	firstSample = 10 * time.Millisecond
-	// longLatency is a time to answer that makes another request cost more than a cut answer.
+	// longLatency is the response time above which an extra request costs more than an aborted
+	// response.
 	longLatency = 200 * time.Millisecond
-	// maxHold is how long a worker waits for the server to answer another one.
+	// maxHold is how long a worker waits for the server to respond to another worker.
 	maxHold = 2 * time.Second
 	// retryDelay is how long no connection is added after one has failed.
 	retryDelay = time.Second
@@ -43,12 +45,12 @@ type Config struct {
 	Store   storage.ObjectStore
 	// Connections is the limit for connections, 0 for automatic.
 	Connections int
-	// MayOpenOnce: the server may hand out the file only once, so a response is not given up before
-	// the server has accepted the request that follows it.
+	// MayOpenOnce means that the server may serve the file only once, so a response is not closed
+	// before the server has accepted the next request.
 	MayOpenOnce bool
 	// Hash computes the digests while the bytes arrive, in one connection.
 	Hash bool
-	// Digests are their algorithms.
+	// Digests has the algorithms for Hash.
 	Digests []string
 	// Report receives events, in order for each part. It must not block for long.
 	Report func(transfer.Event)
@@ -57,8 +59,8 @@ type Config struct {
 	// Received and Refetched count bytes; the reason is "retry" or "seek".
 	Received  func(n int64)
 	Refetched func(reason string, n int64)
-	// Readers, if not nil, makes the session available to readers of the download ID: bytes that
-	// they wait for are fetched first. Serving is called when it is available.
+	// Readers, if not nil, makes the session available to readers of the download ID, and the bytes
+	// that they wait for are fetched first. Serving is called once the session is available.
 	Readers *Readers
 	ID      string
 	Serving func()
@@ -78,24 +80,24 @@ type session struct {
 	lastWorker int
 	// connectionLimit is the limit for connections; with one there is nothing to measure.
 	connectionLimit int
-	// share is how many parts each connection fetches if all are used.
+	// share is how many parts each connection fetches if all connections are used.
 	share int
 	// commits is the number of parts being stored in the background.
 	commits int
 	// ended: nothing new starts, because of an error or because all parts are fetched.
 	ended bool
-	// held are workers whose response continues after their run, and that wait until the server
-	// has answered the worker with the following parts.
+	// held has the workers whose response extends beyond their run. Each waits until the server has
+	// responded to the worker that has the following parts.
 	held      []advance
 	heldSince time.Time
-	// inOrder: the parts are read by the first worker alone, and the last part is among them.
+	// inOrder means that the first worker alone reads the parts, including the last part.
 	inOrder bool
 	// page: the content is a web page.
 	page bool
 	// firstBytes are the first bytes of the content, nil if they are not known.
 	firstBytes atomic.Pointer[[]byte]
-	// total is the size of a stream of unknown length once it has ended, reported the size that its
-	// server has reported.
+	// total is the size of a stream of unknown length once it has ended, and reported is the size
+	// that its server reported.
 	total, reported int64
 	coolUntil       time.Time
 	hash            *hasher
@@ -109,7 +111,8 @@ type session struct {
 	flushed []span
 	// direct are the readers that get bytes from the origin.
 	direct directReaders
-	// began is the start of the session, totalBefore the bytes received before.
+	// began is when the session started, and totalBefore is the number of bytes received before
+	// then.
 	began       time.Time
 	totalBefore int64
 	done        chan struct{}
@@ -118,14 +121,14 @@ type session struct {
 // Messages from workers to the loop.
 type (
 	message interface{}
-	// advance requests the next part of the worker's run. More: the open response continues after
-	// the part.
+	// advance requests the next part of the worker's run. more means that the open response extends
+	// beyond the part.
 	advance struct {
 		worker *worker
 		part   int
 		more   bool
 	}
-	// answered reports that the server has answered a worker.
+	// answered reports that the server has responded to a worker.
 	answered struct{ worker *worker }
 	// committing reports the start of a commit in the background.
 	committing struct{}
@@ -155,11 +158,11 @@ type (
 	panicked struct{ cause *panics.Error }
 )
 
-// assignment is what a worker must fetch, and the answer to advance.
+// assignment describes the parts that a worker must fetch. It is the response to advance.
 type assignment struct {
-	// part is the first part; one request may fetch all up to last.
+	// part is the first part; one request may fetch all parts up to last.
 	part, last int
-	// tail, if not 0, is the first byte to fetch of part.
+	// tail, if not 0, is the offset within the content at which fetching of part begins.
 	tail int64
 	// beginning has the stored bytes of part.
 	beginning storage.Part
@@ -321,8 +324,8 @@ func (s *session) onFinished(m finished) {
 	case m.storeErr != nil:
 		s.fail(s.StoreFailed(m.storeErr))
 	case m.err != nil && m.err.Code != errcode.SourceChanged && m.err.Code != errcode.WrongSize && len(s.workers) > 0:
-		// If the origin refuses one more connection, it still serves the others: stopping them
-		// would waste their parts.
+		// An origin that refuses an additional connection still serves the existing ones, and
+		// stopping them would waste their parts.
 		s.tuner.Complain(len(s.workers))
 		if m.err.Code.Class() != errcode.Transient {
 			s.tuner.Limit(len(s.workers))

@@ -32,16 +32,16 @@ func (s *session) readStart(ctx context.Context) {
 	}
 }
 
-// setFirstBytes keeps the start of the content, unless it repeats itself: then later parts may
-// start in the same way.
+// setFirstBytes keeps the start of the content, unless those bytes are repetitive, in which case
+// later parts may legitimately start the same way.
 func (s *session) setFirstBytes(start []byte) {
 	if !bytes.Contains(start[1:], start[:startSize/8]) {
 		s.firstBytes.Store(&start)
 	}
 }
 
-// checkStart checks the first bytes of a response, and refuses the start of the content where a
-// later range was requested.
+// checkStart rejects a response that begins with the start of the content although a later range
+// was requested.
 func (s *session) checkStart(resp *backend.Response) *errcode.Error {
 	if resp == nil || resp.Exact || !s.Gen.Resumable {
 		return nil

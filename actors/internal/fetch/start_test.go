@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestChangeBeforeTheFirstPart changes the content while its first part has to be
-// asked for again: nothing of the new content is joined to the old.
+// TestChangeBeforeTheFirstPart changes the content while its first part must be requested again. No
+// new content may be joined to the old content.
 func TestChangeBeforeTheFirstPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(8, true)

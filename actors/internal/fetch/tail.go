@@ -11,8 +11,8 @@ import (
 // errFlushDue interrupts the reading of a part whose bytes a reader waits for.
 var errFlushDue = errors.New("bytes are waited for")
 
-// fetchTail fetches a part from the byte on that a reader waits for. The bytes can be read, but
-// the part is only stored when it is fetched from its beginning.
+// fetchTail fetches a part starting at the byte that a reader waits for. The bytes become readable,
+// but the part is stored only when it is fetched from its beginning.
 func (w *worker) fetchTail() (more bool, err *errcode.Error, storeErr error) {
 	end := w.Gen.Plan.End(w.part)
 	pw, storeErr := w.Store.OpenPart(w.run.ctx, storage.Upload(w.Gen.Upload), w.part, w.tail, end-w.tail)

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// minBeforeReopen is how many bytes a connection must have delivered to be reopened without a
-	// report when it breaks.
+	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
+	// without reporting a failure.
 	minBeforeReopen = 64 << 10
-	// storeInterval is how long the bytes of an incomplete part wait to be stored, which limits
-	// what a crash costs. There must be at least minStored bytes, and a part is stored at most
-	// maxSteps times, so that the store's journal stays short.
+	// storeInterval is how long the bytes of an incomplete part wait to be stored, which limits the
+	// loss in a crash. Each step stores at least minStored bytes, and a part has at most maxSteps
+	// steps, so that the store's journal stays short.
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
@@ -30,26 +30,28 @@ const (
 // errStoreDue interrupts the reading of a part whose bytes must be stored.
 var errStoreDue = errors.New("bytes are due to be stored")
 
-// worker is one connection. It fetches a run of parts, one after another. If the store can
-// continue parts, it stores a slow one in several steps.
+// worker is one connection. It fetches a run of parts, one after another. If the store can resume
+// parts, the worker stores a slow part in several steps.
 type worker struct {
 	*session
 	id int
 	assignment
 	next chan assignment
 	resp *backend.Response
-	// left is how many bytes of the open response are missing, gained how many have arrived.
+	// left is how many bytes of the open response are still to be read, and gained is how many have
+	// arrived.
 	left, gained int64
 	// unstored is how many bytes have arrived since stepBegan and are not stored.
 	unstored  int64
 	stepBegan time.Time
-	// These belong to the loop. answered: the server has answered a request of this worker; begun: it
-	// has finished a part; partBegan is when it began with the current one.
+	// These fields belong to the loop. answered means that the server has responded to a request of
+	// this worker, and begun means that the worker has finished a part. partBegan is when the
+	// worker began the current part.
 	answered, begun bool
 	partBegan       time.Time
-	// at is the next byte. wanted is the first byte that a reader waits for here, negative for
-	// none; unflushed is how many bytes it cannot read yet. retired: the worker must store its
-	// bytes and end.
+	// at is the offset of the next byte. wanted is the first byte that a reader waits for from this
+	// worker, negative for none; unflushed is how many bytes the reader cannot read yet. retired
+	// means that the worker must store its bytes and exit.
 	at, wanted atomic.Int64
 	unflushed  int64
 	retired    atomic.Bool
@@ -186,8 +188,8 @@ func (w *worker) fillSafely(pw storage.PartWriter, offset, size int64) (ended bo
 	return w.fill(pw, offset, size)
 }
 
-// fill reads until the part is complete or its bytes must be stored. Ended: a stream of unknown
-// length has ended.
+// fill reads until the part is complete or its bytes must be stored. ended reports that a stream of
+// unknown length has ended.
 func (w *worker) fill(pw storage.PartWriter, offset, size int64) (ended bool, err *errcode.Error, storeErr error) {
 	for pw.Len() < size {
 		if w.resp == nil || w.left == 0 {
@@ -282,7 +284,8 @@ func (s *session) fullAnswerError(resp *backend.Response) *errcode.Error {
 	return errcode.Errorf(errcode.RangeIgnored, "the server ignores the range request and sends the whole file")
 }
 
-// commit stores a complete part: in the background if the store has it in memory and must send it.
+// commit stores a complete part. It does so in the background if the store has buffered the part in
+// memory and must send it.
 func (w *worker) commit(pw storage.PartWriter, offset int64) {
 	var done committed
 	if w.hash != nil {

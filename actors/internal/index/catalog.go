@@ -6,7 +6,7 @@ import (
 	"github.com/google/btree"
 )
 
-// Order is by what a list is ordered. Equal ones are in order of their ids.
+// Order is the sort key of a list. Entries with equal keys are sorted by id.
 type Order int8
 
 // The orders.
@@ -18,14 +18,14 @@ const (
 	orders = iota
 )
 
-// CatalogEntry is what a catalog keeps. It must not change while it is in one.
+// CatalogEntry is an element of a catalog. It must not change while it is in a catalog.
 type CatalogEntry interface {
-	// Name is the id of a transfer, Key its place in an order.
+	// Name returns the id of a transfer, and Key returns its sort key for an order.
 	Name() string
 	Key(by Order) int64
 }
 
-// Place is where an entry stands in an order.
+// Place is the position of an entry in an order.
 type Place struct {
 	Key int64
 	ID  string
@@ -36,20 +36,20 @@ func (p Place) Compare(other Place) int {
 	return cmp.Or(cmp.Compare(p.Key, other.Key), cmp.Compare(p.ID, other.ID))
 }
 
-// PlaceOf is where an entry stands.
+// PlaceOf returns the position of an entry in an order.
 func PlaceOf(e CatalogEntry, by Order) Place { return Place{Key: e.Key(by), ID: e.Name()} }
 
-// catalog keeps entries apart by their kind, such as their status: a list of few
-// kinds does not meet the others.
+// catalog stores entries separately by kind, such as their status, so that listing a few kinds does
+// not scan the others.
 type catalog[K comparable, E CatalogEntry] struct {
 	kinds map[K]*[orders]*btree.BTreeG[item[E]]
-	// named makes an entry that stands for the place where a walk begins.
+	// named creates a placeholder entry for the position where a walk begins.
 	named func(id string) E
 	// free has unused nodes of all trees.
 	free *btree.FreeListG[item[E]]
 }
 
-// item repeats the key, which is compared most.
+// item holds an entry and a copy of its key, which is the most frequently compared field.
 type item[E CatalogEntry] struct {
 	key   int64
 	entry E
@@ -62,15 +62,16 @@ func less[E CatalogEntry](a, b item[E]) bool {
 	return a.entry.Name() < b.entry.Name()
 }
 
-// degree of the trees: nodes have up to twice as many items.
+// degree is the degree of the B-trees; a node has up to twice as many items.
 const degree = 32
 
-// NewCatalog returns an empty catalog. Named makes an entry of which only the name matters.
+// NewCatalog returns an empty catalog. named creates a placeholder entry of which only the name
+// matters.
 func NewCatalog[K comparable, E CatalogEntry](named func(id string) E) *catalog[K, E] {
 	return &catalog[K, E]{kinds: map[K]*[orders]*btree.BTreeG[item[E]]{}, named: named, free: btree.NewFreeListG[item[E]](orders)}
 }
 
-// add takes an entry, unless it is there.
+// add adds an entry, unless it is already present.
 func (c *catalog[K, E]) add(kind K, e E) {
 	trees := c.kinds[kind]
 	if trees == nil {
@@ -85,7 +86,7 @@ func (c *catalog[K, E]) add(kind K, e E) {
 	}
 }
 
-// Remove gives up an entry, if it is there.
+// Remove removes an entry, if it is present.
 func (c *catalog[K, E]) Remove(kind K, e E) {
 	if trees := c.kinds[kind]; trees != nil {
 		for by, tree := range trees {
@@ -94,7 +95,7 @@ func (c *catalog[K, E]) Remove(kind K, e E) {
 	}
 }
 
-// count is how many entries of a kind there are.
+// count returns the number of entries of a kind.
 func (c *catalog[K, E]) count(kind K) int {
 	if trees := c.kinds[kind]; trees != nil {
 		return trees[ByCreation].Len()
@@ -102,7 +103,7 @@ func (c *catalog[K, E]) count(kind K) int {
 	return 0
 }
 
-// Len is how many entries there are.
+// Len returns the number of entries.
 func (c *catalog[K, E]) Len() (n int) {
 	for kind := range c.kinds {
 		n += c.count(kind)

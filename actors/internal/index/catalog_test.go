@@ -18,8 +18,8 @@ type thing struct {
 func (t *thing) Name() string       { return t.id }
 func (t *thing) Key(by Order) int64 { return t.keys[by] }
 
-// TestWalks compares every order, direction and beginning with a sorted list, while
-// entries come and go.
+// TestWalks compares every order, direction and starting point with a sorted list, while entries
+// are added and removed.
 func TestWalks(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	c := NewCatalog[int](func(id string) *thing { return &thing{id: id} })

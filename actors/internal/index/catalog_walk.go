@@ -2,11 +2,11 @@ package index
 
 import "github.com/google/btree"
 
-// walk is a way through a catalog.
+// walk describes a traversal of a catalog.
 type walk struct {
 	By         Order
 	Descending bool
-	// After is where it begins, behind that place; nil for the first entry.
+	// After is the position after which the walk begins, or nil to begin at the first entry.
 	After *Place
 }
 
@@ -33,14 +33,14 @@ func (c *catalog[K, E]) each(w walk, wanted func(K) bool, visit func(E) bool) {
 	}
 }
 
-// run goes through the entries of one kind, reading some ahead.
+// run iterates over the entries of one kind, with read-ahead.
 type run[E CatalogEntry] struct {
 	tree       *btree.BTreeG[item[E]]
 	descending bool
 	ahead      []item[E]
 }
 
-// first is the run whose next entry comes before the others', nil at the end.
+// first returns the run whose next entry sorts first, or nil if all runs are exhausted.
 func first[E CatalogEntry](runs []*run[E], descending bool) *run[E] {
 	var best *run[E]
 	for _, r := range runs {
@@ -61,7 +61,7 @@ func (r *run[E]) next() {
 // readAhead is how many entries are taken from a tree at a time.
 const readAhead = 64
 
-// read takes the entries behind the last one.
+// read reads the entries that follow last.
 func (r *run[E]) read(last *item[E]) {
 	r.ahead = make([]item[E], 0, readAhead)
 	take := func(i item[E]) bool {

@@ -13,11 +13,12 @@ import (
 	"godwit/transfer/request"
 )
 
-// Ended are the downloads that had ended when a store was opened, with nothing left to do and in
-// no group. A node that runs for one command need not read their records. Only a few fields of
-// them are kept, which costs a twentieth of reading the records.
+// Ended is the set of downloads that had ended when a store was opened, have no work left, and
+// belong to no group. A node that runs for one command need not read their records. Ended keeps
+// only a few fields of each, at a twentieth of the cost of reading the records.
 //
-// Its zero value is ready. Update must be called for each record in the order of writing.
+// The zero value is ready to use. Update must be called for each record, in the order of the
+// writes.
 type Ended struct{ downloads map[string]endedDownload }
 
 type endedDownload struct {
@@ -36,7 +37,7 @@ const (
 	specDirection, specDestination, specGroup, specCompletionGroup, specNotifications = 1, 2, 17, 18, 22
 )
 
-// Update adds the record that was written with a key, nil for a deletion.
+// Update applies the record that was written under key. envelope is nil for a deletion.
 func (e *Ended) Update(key string, envelope []byte) {
 	if d, ok := endedIn(envelope); ok && record.AddressOf(key).Kind == record.KindTransfer {
 		if e.downloads == nil {
@@ -105,13 +106,13 @@ func timeIn(timestamp []byte) time.Time {
 // Len returns the number of downloads.
 func (e *Ended) Len() int { return len(e.downloads) }
 
-// Has reports whether a key is that of such a download.
+// Has reports whether key belongs to a download in the set.
 func (e *Ended) Has(key string) bool {
 	_, ok := e.downloads[key]
 	return ok
 }
 
-// EachTo visits the keys of downloads to some destinations.
+// EachTo visits the keys of the downloads to the given destinations.
 func (e *Ended) EachTo(destinations []string, visit func(key string)) {
 	wanted := map[uint64]bool{}
 	for _, d := range destinations {
@@ -124,11 +125,11 @@ func (e *Ended) EachTo(destinations []string, visit func(key string)) {
 	}
 }
 
-// Finished returns when such a download ended, zero for others.
+// Finished returns when a download ended, or zero if it is not in the set.
 func (e *Ended) Finished(key string) time.Time { return e.downloads[key].finished }
 
-// eachField visits the fields of an encoded message, until visit returns false. It is true
-// if all were visited.
+// eachField visits the fields of an encoded message until visit returns false. It reports whether
+// all fields were visited.
 func eachField(message []byte, visit func(field protowire.Number, number uint64, value []byte) bool) bool {
 	for len(message) > 0 {
 		field, kind, n := protowire.ConsumeTag(message)

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestEnded says of which transfers the records need not be read.
+// TestEnded checks for which transfers the records need not be read.
 func TestEnded(t *testing.T) {
 	const destination = "file:///results/a"
 	key := record.TransferKey("a")

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Entry is what a node keeps in memory of a transfer. There may be a million of them. Fields that
+// Entry is a node's in-memory data about a transfer. A node may have a million entries. Fields that
 // matter after the end of a transfer are also in its [Summary].
 type Entry struct {
 	ID string
@@ -27,22 +27,23 @@ type Entry struct {
 	// Destination is the key of the destination, to which only one live transfer may write, "" for
 	// none.
 	Destination string
-	// urls is the text for searches, besides Destination.
+	// urls is the text that searches match, in addition to Destination.
 	urls      string
 	NotBefore time.Time
 	// WakeAt is when a paused transfer has something to do, zero for never.
 	WakeAt time.Time
 	// Fault is why the record is invalid, or nil.
 	Fault *errcode.Error
-	// Waits: it is paused until it may run; AwaitsClient: it may run only while a client follows
-	// it.
+	// Waits means that the transfer is paused until it may run. AwaitsClient means that it may run
+	// only while a client follows it.
 	Waits, AwaitsClient bool
-	// acknowledged: a user has acknowledged its end.
+	// acknowledged means that a user has acknowledged the end of the transfer.
 	acknowledged bool
-	// WantsSlot: it waits to run; Started: it was running before. NeedsCleanup: it has ended,
-	// but something is left to remove.
+	// WantsSlot means that the transfer is waiting to run, and Started that it has run before.
+	// NeedsCleanup means that it has ended, but something is left to remove.
 	WantsSlot, Started, NeedsCleanup bool
-	// Turn: its transfer group lets it run; Joined: its completion group is known to count it.
+	// Turn means that the transfer group lets the transfer run. Joined means that its completion
+	// group is known to count it.
 	Turn, Joined bool
 }
 
@@ -53,11 +54,12 @@ type common struct {
 	// host is the server's name, for limits.
 	host                   string
 	group, completionGroup string
-	// attention is the code of the error for which a user is needed, "" for none.
+	// attention is the code of the error that needs a user's attention, "" for none.
 	attention errcode.Code
-	// labels are as [request.LabelText] writes them.
+	// labels has the labels in the format of [request.LabelText].
 	labels string
-	// untouched: it has made no request, and does not depend on being followed.
+	// untouched means that the transfer has made no request, and does not depend on a client
+	// following it.
 	untouched bool
 }
 
@@ -110,7 +112,7 @@ func (e *Entry) Kind() Kind { return e.common.Value().Kind }
 // Phase returns the phase of the transfer, as far as its status shows it.
 func (e *Entry) Phase() transfer.Phase { return transfer.Phase(e.common.Value().Status) }
 
-// Priority is that of the transfer.
+// Priority returns the priority of the transfer.
 func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 
 // Host is the server's name, for limits.
@@ -134,7 +136,8 @@ func (e *Entry) Terminal() bool { return e.Phase().Terminal() }
 // Runs reports whether a transfer has a slot and uses it.
 func (e *Entry) Runs() bool { return e.Phase() == transfer.PhaseRunning }
 
-// JustQueued reports whether a transfer waits for its first slot, and needs no follower for that.
+// JustQueued reports whether a transfer waits for its first slot, and can get it without a client
+// following the transfer.
 func (e *Entry) JustQueued() bool {
 	return e.Phase() == transfer.PhaseQueued && e.common.Value().untouched
 }
@@ -164,7 +167,7 @@ func (e *Entry) Requeue() {
 	}
 }
 
-// Pause changes a transfer that would run, now or later, to a paused one.
+// Pause marks a transfer that would run, now or later, as paused.
 func (e *Entry) Pause() {
 	if e.WantsSlot {
 		e.SetPhase(transfer.PhasePaused)
@@ -173,7 +176,7 @@ func (e *Entry) Pause() {
 	e.WakeAt, e.AwaitsClient = time.Time{}, false
 }
 
-// Fail changes a transfer to a failed one that needs a user.
+// Fail marks a transfer as failed and in need of a user's attention.
 func (e *Entry) Fail(why errcode.Code) {
 	c := e.common.Value()
 	c.Status, c.attention = transfer.PhaseFailed.Status(), why

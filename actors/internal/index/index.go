@@ -16,8 +16,8 @@ type Meter interface {
 	NamespaceTransfers(namespace, status, direction string, n int)
 }
 
-// Index has the entries of all transfers of an incarnation. Shards write to it, and the registry
-// reads it: messages would cost a third of the work for a small transfer.
+// Index has the entries of all transfers of an incarnation. Shards write to it and the registry
+// reads it directly, because messages would cost a third of the work for a small transfer.
 type Index struct {
 	mu sync.Mutex
 	// meter is nil when the incarnation has ended.
@@ -27,12 +27,12 @@ type Index struct {
 	// byDestination has all transfers by destination, including ended ones, the latest last. Only
 	// one of them can be live.
 	byDestination map[string][]*Entry
-	// claims has the transfers that are about to write to a destination although their entries do
-	// not show it: new ones, and retried ones.
+	// claims has the new and retried transfers that are about to write to a destination although
+	// their entries do not show that yet.
 	claims  map[string]string
 	running map[string]struct{}
-	// ordered has all entries; attention counts those that need a user, and totals counts all by a
-	// kind without namespace.
+	// ordered has all entries. attention counts the entries that need a user's attention, and
+	// totals counts all entries by kind, ignoring the namespace.
 	ordered   *entryCatalog
 	byTerm    termIndex
 	attention map[attentionKey]int32
@@ -222,8 +222,8 @@ func (x *Index) SomeRunning(limit int) []string {
 	return ids
 }
 
-// Counts returns the number of transfers by status, and of those that need a user by error code: in
-// one namespace, or in all if ns is "".
+// Counts returns the number of transfers by status, and the number of transfers that need attention
+// by error code. It covers the namespace ns, or all namespaces if ns is "".
 func (x *Index) Counts(ns string) (transfers, attention map[string]int32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -19,7 +19,7 @@ func TestClaims(t *testing.T) {
 	old := EntryOf(&transfer.State{Spec: request.Spec{ID: "old", Direction: request.Download, Destination: "file:///f"}})
 	x.Put(&old)
 	writes("old")
-	// The shard of the old one is on its way to another node: its entry says nothing any more.
+	// The old transfer's shard is moving to another node, so its entry is no longer meaningful.
 	x.Claim("file:///f", "new")
 	writes("new")
 	x.Claim("file:///f", "late")

@@ -59,7 +59,7 @@ func (e *Entry) Matches(q *Query) bool {
 func containsFold(s, part string) bool {
 	const anyCase = 0x20 // the bit in which letters of ASCII differ
 	for i := 0; i+len(part) <= len(s); i++ {
-		// Where letters beyond ASCII fold to others, their first bytes may differ.
+		// Non-ASCII letters can be equal under case folding although their first bytes differ.
 		if (s[i]|anyCase == part[0]|anyCase || s[i] >= utf8.RuneSelf) && strings.EqualFold(s[i:i+len(part)], part) {
 			return true
 		}
@@ -67,7 +67,7 @@ func containsFold(s, part string) bool {
 	return false
 }
 
-// Follows reports whether an entry comes behind the last page.
+// Follows reports whether an entry comes after the previous page.
 func (e *Entry) Follows(q *Query) bool {
 	return q.After == (Cursor{}) || q.Compare(PlaceOf(e, q.Order), q.After) > 0
 }
@@ -110,7 +110,7 @@ func searchable(s *request.Spec) string {
 	return locator.ShownLocation(s.Source)
 }
 
-// attentionOf returns the code of the error for which a user is needed, "" for none.
+// attentionOf returns the code of the error that needs a user's attention, "" for none.
 func attentionOf(s *transfer.State) errcode.Code {
 	failed := s.Phase == transfer.PhaseFailed && s.Acknowledged.IsZero()
 	if !failed && !(s.Phase == transfer.PhasePaused && slices.Contains(s.Pauses, transfer.PauseRecoverableError)) {

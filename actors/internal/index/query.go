@@ -10,30 +10,31 @@ import (
 
 // Query selects transfers for List.
 type Query struct {
-	// Namespace is the only one whose transfers are selected; "" means the default namespace.
+	// Namespace is the namespace whose transfers are selected; "" means the default namespace.
 	Namespace string
 	// Statuses are API names; none means all.
 	Statuses  []string
 	Labels    map[string]string
 	Direction request.Direction
-	// Group and CompletionGroup are names, "" for any; Unacknowledged leaves out
-	// those whose end was noticed.
+	// Group and CompletionGroup are names, "" for any. Unacknowledged omits transfers whose end was
+	// acknowledged.
 	Group, CompletionGroup string
 	Unacknowledged         bool
 	// Destination is canonical, "" for any.
 	Destination string
-	// Destinations are canonical; a transfer has one of them. None means any.
+	// Destinations are canonical, and select transfers that have any of them. An empty list selects
+	// all.
 	Destinations []string
-	// Search is a text in the id or in a URL, in any case, "" for any.
+	// Search is a case-insensitive substring of the id or of a URL, "" for any.
 	Search string
-	// NeedsAttention selects what does not go on by itself, AttentionCode those with
-	// this error.
+	// NeedsAttention selects transfers that do not resume automatically, and AttentionCode selects
+	// those with the given error.
 	NeedsAttention bool
 	AttentionCode  string
 	Order          Order
 	Descending     bool
-	// Brief asks only for id, status and what orders transfers: their records need not
-	// be read.
+	// Brief requests only the id, the status and the sort keys, so that the records need not be
+	// read.
 	Brief bool
 	// After is the Cursor of the previous page, zero for the first.
 	After Cursor
@@ -41,14 +42,14 @@ type Query struct {
 	Limit int
 }
 
-// Includes reports whether a namespace is that of the query.
+// Includes reports whether ns is the query's namespace.
 func (q *Query) Includes(ns string) bool { return ns == cmp.Or(q.Namespace, namespace.Default) }
 
-// Cursor is a position in a list: a time in nanoseconds since 1970 or a size, as its
-// order says, and then the id.
+// Cursor is a position in a list. Depending on the order, it holds a size or a time in nanoseconds
+// since 1970, followed by the id.
 type Cursor = Place
 
-// ShardSet is a set of shards, a bit each.
+// ShardSet is a set of shards, with one bit per shard.
 type ShardSet []byte
 
 // NewShardSet returns an empty set.
@@ -57,8 +58,8 @@ func NewShardSet() ShardSet { return make(ShardSet, record.Shards/8) }
 // Add adds a shard.
 func (s ShardSet) Add(n int) { s[n/8] |= 1 << (n % 8) }
 
-// Merge adds the shards of another set; one of another length is of another
-// cluster and adds nothing.
+// Merge adds the shards of another set. A set of a different length belongs to a different cluster
+// and is ignored.
 func (s ShardSet) Merge(other []byte) {
 	if len(other) != len(s) {
 		return
@@ -79,7 +80,7 @@ func (s ShardSet) Intersect(other []byte) {
 	}
 }
 
-// Missing are the shards that are not in the set, in order.
+// Missing returns the shards that are not in the set, in order.
 func (s ShardSet) Missing() []int {
 	var out []int
 	for n := range 8 * len(s) {

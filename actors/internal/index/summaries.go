@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// A page is written when this node has minUnwritten new summaries for it, and one for every
-	// unwrittenShare that it has in total. More would slow down a takeover, fewer would cost more
-	// writes.
+	// A page is written when this node has at least minUnwritten new summaries for it, and they are
+	// at least 1/unwrittenShare of the node's total for the page. Higher thresholds would slow down
+	// a takeover, and lower ones would cost more writes.
 	minUnwritten   = 32
 	unwrittenShare = 64
 	// writeInterval is the shortest time between two writes of a page.
@@ -41,7 +41,7 @@ const (
 // It is safe for concurrent use. A nil *Summaries stores nothing.
 type Summaries struct {
 	store *record.Store
-	// added receives when a summary was added.
+	// added is signaled when a summary is added.
 	added chan struct{}
 
 	mu     sync.Mutex
@@ -50,8 +50,8 @@ type Summaries struct {
 
 type shardSummaries struct {
 	all map[record.Address]Summary
-	// unwritten counts the summaries that the store does not have. outdated: the store has some
-	// that were removed.
+	// unwritten counts the summaries that the store does not have. outdated means that the store
+	// still has summaries that were removed.
 	unwritten int
 	outdated  bool
 }
@@ -61,8 +61,8 @@ func NewSummaries(store *record.Store) *Summaries {
 	return &Summaries{store: store, added: make(chan struct{}, 1)}
 }
 
-// Read starts to read the stored summaries of some shards. The function that it returns waits for
-// those of one shard and compares them with the shard's listing.
+// Read starts reading the stored summaries of some shards. The returned function waits for the
+// summaries of one shard and compares them with the shard's listing.
 func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, listed []storage.Listed) Contents {
 	if x == nil {
 		return func(_ int, listed []storage.Listed) Contents { return contentsOf(listed, nil) }
@@ -172,7 +172,8 @@ func (x *Summaries) Flush(ctx context.Context) {
 	}
 }
 
-// write writes the pages that are due, with prune also those with outdated summaries.
+// write writes the pages that are due. If prune is set, it also writes pages with outdated
+// summaries.
 func (x *Summaries) write(ctx context.Context, prune bool) {
 	var writes errgroup.Group
 	for page := range record.Shards / record.PageShards {

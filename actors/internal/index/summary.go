@@ -24,7 +24,8 @@ import (
 // with older summaries are then read once more.
 const summaryFormat = 1
 
-// Summary has what a node must know of one version of a record that has ended and has no work left.
+// Summary has the data that a node needs about one version of a record that has ended and has no
+// work left.
 type Summary struct {
 	At record.Address
 	// Entry is the entry of a transfer, nil for a completion group or a task.
@@ -51,18 +52,20 @@ func hashOf(v storage.Version) uint64 { return xxhash.Sum64String(string(v)) }
 // Finished returns when the subject of the record ended.
 func (s *Summary) Finished() time.Time { return timeOf(s.finished) }
 
-// Contents is what a shard has in the store.
+// Contents describes a shard's records in the store.
 type Contents struct {
-	// Keys are those of the records that must be read, Ended the summaries of all others.
+	// Keys has the keys of the records that must be read, and Ended has the summaries of all other
+	// records.
 	Keys  []string
 	Ended []Summary
 	// outdated: the store has further summaries, of records that have changed or were deleted.
 	outdated bool
 }
 
-// contentsOf compares the listing of a shard with its stored summaries. A summary replaces a
-// record only if it is of the listed version, so any writer may change a record without notice.
-// If the store lists no versions, only completed transfers are accepted, and must be verified.
+// contentsOf compares the listing of a shard with its stored summaries. A summary replaces a record
+// only if it matches the listed version, so any writer may change a record without notice. If the
+// store lists no versions, only summaries of completed transfers are accepted, and they must be
+// verified.
 func contentsOf(listed []storage.Listed, stored map[record.Address]Summary) (c Contents) {
 	for _, l := range listed {
 		s, ok := stored[record.AddressOf(l.Key)]

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// term is a value by which transfers are selected: a label, a group, or that they need a user.
+// term is a value by which transfers are selected: a label, a group, or the need for attention.
 type term struct{ field, value string }
 
 // The fields of terms.
@@ -67,8 +67,8 @@ func newCatalog() *entryCatalog {
 	return NewCatalog[Kind](func(id string) *Entry { return &Entry{ID: id} })
 }
 
-// termIndex has the entries by the buckets of their terms. Terms may share a bucket, so what is
-// found must be compared with the query.
+// termIndex has the entries by the buckets of their terms. Terms may share a bucket, so each result
+// must be checked against the query.
 type termIndex map[uint64]*entryCatalog
 
 func (x termIndex) add(e *Entry) {

@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// announce creates a task for each notification. That is repeated until all exist, also after a
-// takeover.
+// announce creates a task for each notification. It is repeated until all the tasks exist, even
+// after a takeover.
 func (t *job) announce(ctx actor.Context) {
 	tasks := announcements(&t.state)
 	t.Go(ctx, func(c context.Context) any {

@@ -22,13 +22,15 @@ import (
 
 // Config is the configuration that all running transfers of a node share.
 type Config struct {
-	// Self is this incarnation of the node, and Started when it started; Alone: it has no cluster.
+	// Self is this incarnation of the node, and Started is when it started. Alone means that the
+	// node has no cluster.
 	Self    ownership.Owner
 	Started time.Time
 	Alone   bool
 	// OnDemand: transfers of an earlier incarnation are paused until a user resumes them.
 	OnDemand bool
-	// Checkpoint is the shortest time between two records of progress, whatever the destination.
+	// Checkpoint is the shortest time between two writes of progress to the record, for any
+	// destination.
 	Checkpoint time.Duration
 	Records    *record.Store
 	Stores     places.Stores
@@ -41,14 +43,14 @@ type Config struct {
 	Random func() float64
 	// HasOtherOwner reports whether a transfer still belongs to another owner.
 	HasOtherOwner func(ctx context.Context, rec *record.Transfer) bool
-	// AwaitLease returns when the node holds its lease, and fails if this incarnation has ended; it
+	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
 	// may be nil.
 	AwaitLease func(ctx context.Context) error
 	// Died reports whether an incarnation that has ended may have died. With OnDemand, only the
-	// incarnation Crashed has.
+	// incarnation named by Crashed counts as having died.
 	Died    func(ctx context.Context, node, incarnation string) bool
 	Crashed string
-	// Trials has capacity 1, and an element while a transfer is on trial.
+	// Trials has capacity 1, and holds an element while a transfer is on trial.
 	Trials chan struct{}
 	// NewScope returns the scope for an actor of this incarnation.
 	NewScope func() *owner.Scope
@@ -59,25 +61,26 @@ type Config struct {
 	Syncing chan struct{}
 	// Links have the limits that all transfers share.
 	Links *admission.Links
-	// Shortage returns what the node lacks for a transfer, "" for nothing; it may be nil.
+	// Shortage returns the resource that the node lacks for a transfer, "" for none. It may be nil.
 	Shortage func(spec *request.Spec) string
 	// Cordoned reports whether the node must not start new transfers.
 	Cordoned func() bool
 	// Readers connects readers with downloads that run here.
 	Readers *fetch.Readers
-	// Share returns the source of a transfer, which may copy the bytes of another transfer, and
-	// calls copies when that starts and ends; nil if transfers do not share.
+	// Share returns the source of a transfer. That source may copy the bytes of another transfer,
+	// and calls copies when copying starts and ends. Share is nil if transfers do not share
+	// downloads.
 	Share func(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend
 	// LastType returns the Content-Type of the last completed download to the destination of a
 	// spec, "" if none is known; it may be nil.
 	LastType func(ctx context.Context, spec *request.Spec) string
-	// Publish delivers a snapshot to watchers. It must not be changed any more.
+	// Publish delivers a snapshot to watchers. The snapshot must not be changed afterwards.
 	Publish func(id string, s *record.Snapshot)
 	// CreateTask records a task if there is none with its id.
 	CreateTask func(ctx context.Context, state *task.State) error
 	// Spool has the sources that were written for one transfer only.
 	Spool *places.Spool
-	// DropTimeout is the timeout for removing such a source.
+	// DropTimeout is the timeout for removing a spooled source.
 	DropTimeout time.Duration
 }
 
@@ -94,7 +97,7 @@ type Meter interface {
 	// Takeover counts a transfer that was claimed from another owner (reason: "restart", ...), and
 	// how long after the start of the node it ran again.
 	Takeover(reason string, after time.Duration)
-	// Waited records how long a transfer waited for a slot, Ended how one ended.
+	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
 	Waited(namespace string, priority request.Priority, d time.Duration)
 	Ended(e End)
 }

@@ -22,8 +22,8 @@ import (
 
 // Effects on the source of a copy between two servers.
 
-// sourceRequest returns a request for the whole source, with the headers and network settings of
-// that end alone.
+// sourceRequest returns a request for the whole source, with only the source's headers and network
+// settings.
 func (t *job) sourceRequest() backend.Request {
 	spec := &t.state.Spec
 	return backend.Request{
@@ -32,7 +32,7 @@ func (t *job) sourceRequest() backend.Request {
 	}
 }
 
-// openSource opens the source. The run keeps the response for whoever reads the content first.
+// openSource opens the source. The run keeps the response for the first reader of the content.
 func (t *job) openSource(ctx actor.Context, e transfer.Open) {
 	run, source, spool := t.run, t.cfg.Stores.Source(&t.state.Spec), t.cfg.Spool.URLFor(&t.state)
 	req, page := t.sourceRequest(), t.pageCheck(e.URL)
@@ -109,7 +109,8 @@ func (t *job) received() func(n int64) {
 	return func(n int64) { t.cfg.Meter.Received(t.namespace(), host, n) }
 }
 
-// copySource returns what a copy sends: the spooled content, or else the file on the server.
+// copySource returns the content that a copy sends: the spooled content, or else the file on the
+// server.
 func (t *job) copySource(run *fetch.Run) send.Source {
 	s := &t.state
 	if !s.Gen.Resumable {

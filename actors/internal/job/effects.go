@@ -74,7 +74,7 @@ func (t *job) Execute(ctx actor.Context, e any) {
 	}
 }
 
-// queue requests a slot, or the turn that is needed before.
+// queue requests a slot, or first a turn if the transfer needs one.
 func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
@@ -124,7 +124,8 @@ func (t *job) writePriority(releasing bool) storage.Priority {
 	return storage.PriorityNormal
 }
 
-// onlyProgressed reports whether the next write records progress for which nothing waits.
+// onlyProgressed reports whether the next write records only progress, with nothing waiting for the
+// write.
 func (t *job) onlyProgressed() bool {
 	running := t.state.Phase == transfer.PhaseRunning && t.recorded == transfer.PhaseRunning
 	return running && t.rec.Envelope.GetEpoch() == t.epoch && len(t.Pending) == 0
@@ -173,8 +174,8 @@ func (t *job) fenced(ctx actor.Context) {
 	ctx.Send(t.Reports, &Lost{ID: t.ID, Err: record.NotOwner(t.ID)})
 }
 
-// workContext returns the context for requests of the current run. A transfer that runs again after a
-// refused login tries that login again.
+// workContext returns the context for requests of the current run. A transfer that runs again after
+// a refused login retries that login.
 func (t *job) workContext() context.Context {
 	if refused := t.state.LoginRefused(); !refused.IsZero() {
 		// The login began a moment after its attempt was recorded.
@@ -332,7 +333,7 @@ func (t *job) digest(ctx actor.Context, e transfer.Digest) {
 	})
 }
 
-// readerOnly hides other methods, so that io.CopyBuffer uses its buffer.
+// readerOnly hides all methods but Read, so that io.CopyBuffer uses the given buffer.
 type readerOnly struct{ io.Reader }
 
 func (t *job) complete(ctx actor.Context, e transfer.Complete) {

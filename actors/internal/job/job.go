@@ -31,17 +31,17 @@ type Start struct {
 	ID string
 	// Reports is the actor that gets the transfer's reports.
 	Reports *actor.PID
-	// Given is a new record with its state, so that it need not be read; Recovered: an earlier
-	// actor of this process has crashed.
+	// Given is a new record with its state, so that the record need not be read. Recovered means
+	// that an earlier actor in this process has crashed.
 	Given     *Created
 	Recovered bool
-	// Read is the record as it was read a moment ago, or nil.
+	// Read is the record if it was just read, or nil.
 	Read *record.Transfer
 	// Interrupted: the transfer was running on its last node.
 	Interrupted bool
 	// Gained is when this node acquired the transfer.
 	Gained time.Time
-	// Followed is when a client last followed it, nil for never.
+	// Followed is when a client last followed the transfer, nil for never.
 	Followed *atomic.Pointer[time.Time]
 	// First is the request that started the actor, or nil.
 	First *message.Held
@@ -53,7 +53,7 @@ type Created struct {
 	Snapshot *record.Snapshot
 }
 
-// job owns one transfer.State. It turns messages into events, applies them, and carries out the
+// job owns one transfer.State. It turns messages into events, applies them, and executes the
 // effects in order; all I/O runs in goroutines that report back.
 type job struct {
 	*owner.Actor
@@ -84,13 +84,14 @@ type job struct {
 	previous *transfer.State
 	// connections is how many connections the transfer may open.
 	connections int
-	// partsKnown: this actor has begun the upload or listed its parts. Before that, parts may be
-	// missing after a power loss, and must not be synced.
+	// partsKnown means that this actor has begun the upload or listed its parts. Until then, parts
+	// may be missing because of a power loss, and must not be synced.
 	partsKnown bool
-	// takeoverReason is why the transfer was claimed from another incarnation, until it runs; ""
-	// if it was not.
+	// takeoverReason is why the transfer was claimed from another incarnation. It is "" if there
+	// was no takeover, or once the transfer runs.
 	takeoverReason takeover
-	// reported is the last reported outline; tickScheduled: progress will be published soon.
+	// reported is the last reported outline. tickScheduled means that progress will be published
+	// soon.
 	reported      outline
 	tickScheduled bool
 	// recorded is the recorded phase: the end of a transfer is not published before it is
@@ -98,11 +99,11 @@ type job struct {
 	recorded transfer.Phase
 	// beforeEnd is the state before the transfer ended, until the end is recorded.
 	beforeEnd *transfer.State
-	// ending is that end, for log and meter.
+	// ending describes the end that is not yet recorded, for the log and the meter.
 	ending   *End
 	removals removals
 	spans    tracing.Spans
-	// unsentRun is the run whose last request was not started, because it was finishing.
+	// unsentRun is the run whose last request was not started because the run was finishing.
 	unsentRun *fetch.Run
 	// trial is nil unless the transfer waits for a trial or is on trial.
 	trial *trial
@@ -116,23 +117,23 @@ type (
 		rec   *record.Transfer
 		state *transfer.State
 		err   *errcode.Error
-		// theirs: its owner has not ended.
+		// theirs means that the record's owner has not ended.
 		theirs bool
-		// died: its owner has ended abnormally.
+		// died means that the record's owner has ended abnormally.
 		died bool
 	}
 	recordSaved struct {
 		env   *recordpb.Envelope
 		ver   storage.Version
 		phase transfer.Phase
-		// released: the record says that the transfer was released; fenced: another owner has
-		// written it.
+		// released means that the record marks the transfer as released. fenced means that another
+		// owner has written the record.
 		released, fenced bool
 	}
 	eventReported struct {
 		run   *fetch.Run // nil if it is not bound to a run
 		event transfer.Event
-		// cleanup: it is the result of cleanUp.
+		// cleanup marks a result of cleanUp.
 		cleanup bool
 	}
 	effectDue  struct{ effect transfer.Effect }
@@ -142,7 +143,7 @@ type (
 	readable struct{}
 )
 
-// Pending effects that are not from the state.
+// Pending effects that do not come from the state.
 type (
 	// stopping replaces Halt: following effects wait until all work of the run has ended.
 	stopping struct{ run *fetch.Run }
@@ -248,8 +249,8 @@ func (t *job) OnStop(ctx actor.Context) {
 	t.refusePurgers(ctx, record.OutcomeUnknown(t.ID))
 }
 
-// onLoaded starts with the loaded record. One of another incarnation is claimed by the first
-// write, which the Recovered event causes.
+// onLoaded starts the actor's work with the loaded record. A record of a different incarnation is
+// claimed by the first write, which the Recovered event triggers.
 func (t *job) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	if msg.err != nil {
 		t.Lose(ctx, msg.err)
@@ -325,7 +326,7 @@ func endsWithRun(e any) bool {
 	return false
 }
 
-// apply applies an event. Only here the state changes.
+// apply applies an event. It is the only place where the state changes.
 func (t *job) apply(ctx actor.Context, ev transfer.Event) *errcode.Error {
 	c := transfer.Context{Now: time.Now(), Random: t.cfg.Random(), Node: t.cfg.Self.Node, OnWire: t.run.TakeOnWire()}
 	stored, restarts := t.state.Gen.Ledger.Bytes(), t.state.Restarts

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer"
 )
 
-// partsFinished reports that all running parts are finished, or that it took too long.
+// partsFinished reports that all running parts have finished, or that the wait for them timed out.
 type partsFinished struct{}
 
 // onStopAll stops gracefully: a running transfer is queued again and recorded as released, so that
@@ -60,7 +60,8 @@ func (t *job) handOver(ctx actor.Context) {
 	t.Step(ctx)
 }
 
-// released allows the shard to stop the actor. Later requests are refused, for the next owner.
+// released allows the shard to stop the actor. Later requests are refused, because they are for the
+// next owner.
 func (t *job) released(ctx actor.Context) {
 	t.spans.Released(t.rec, &t.state)
 	t.Close(ctx, record.NotHere(t.ID))

@@ -16,8 +16,8 @@ func (t *job) useLinks() {
 	t.run.Through(t.path)
 }
 
-// mustWait pauses the transfer if it may not run now; false if it may, or cannot be interrupted
-// any more.
+// mustWait pauses the transfer if it may not run now. It returns false if the transfer may run, or
+// can no longer be interrupted.
 func (t *job) mustWait(ctx actor.Context) bool {
 	answer := t.decide()
 	if answer.Pause == "" {
@@ -69,23 +69,23 @@ func (c *Config) PauseIfMustWait(s *transfer.State) {
 	}
 	if answer := c.decide(s); answer.Pause != "" {
 		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
-		// It has nothing that the effects would release.
+		// A new transfer holds nothing that the effects would release.
 		_, _ = s.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
 	}
 }
 
-// MayResume reports whether a transfer need not wait any more, because it waited for something
-// that another node lacked, or this one before it was restarted.
+// MayResume reports whether a transfer can stop waiting, because the resource it waited for was
+// lacking only on another node, or on this node before a restart.
 func (c *Config) MayResume(s *transfer.State) bool {
 	return s.Waits() && !s.Spec.WhileAttached && c.decide(s).Pause == ""
 }
 
-// attachTimeout is how long a client counts after it last followed the transfer. It does so every
-// 5 s, and may be disconnected for 30 s.
+// attachTimeout is how long a client counts as attached after it last followed the transfer. A
+// client follows every 5 s, and may be disconnected for 30 s.
 const attachTimeout = 35 * time.Second
 
-// attached reports whether a client follows the transfer. A new transfer, or one from another
-// node, is given time to be found by its clients.
+// attached reports whether a client follows the transfer. Clients get some time to find a transfer
+// that is new or has moved from another node.
 func (t *job) attached(now time.Time) bool {
 	if last := t.Followed.Load(); last != nil && now.Sub(*last) < attachTimeout {
 		return true
@@ -103,7 +103,8 @@ func (t *job) checkLinks(ctx actor.Context) {
 	}
 }
 
-// checkWait resumes a transfer that need not wait any more; false if it does not wait.
+// checkWait resumes a transfer that no longer needs to wait. It returns false if the transfer is
+// not waiting.
 func (t *job) checkWait(ctx actor.Context) bool {
 	if !t.state.Waits() {
 		return false

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// logChange logs a change of the phase, without secrets: of a URL only the host. The end is logged
-// when it is recorded.
+// logChange logs a phase change. To keep secrets out of the log, it logs only the host of a URL.
+// The end is logged when it is recorded.
 func (t *job) logChange(before *transfer.State) {
 	s := &t.state
 	if s.Phase.Status() == before.Phase.Status() {

@@ -42,7 +42,7 @@ func (t *job) receive(ctx actor.Context) {
 	})
 }
 
-// releaseSlotEarly lets the next transfer start while a small file that has arrived waits for the
+// releaseSlotEarly lets the next transfer start while a fully received small file waits for the
 // disk. The more files wait together, the fewer syncs they need.
 func (t *job) releaseSlotEarly(ctx actor.Context) {
 	s := &t.state
@@ -67,7 +67,8 @@ func (t *job) endSyncing() bool {
 	return true
 }
 
-// put publishes the content in memory. Without it, only an earlier attempt can have published it.
+// put publishes the content that is in memory. If there is no such content, only an earlier attempt
+// can have published it.
 func put(ctx context.Context, m *fetch.Memory, store storage.ObjectStore, name string, opts storage.CompleteOptions) transfer.Event {
 	content := m.Take()
 	if content != nil {

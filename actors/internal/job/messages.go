@@ -22,12 +22,12 @@ type TurnRevoked struct{}
 // watchers and must not be changed.
 type Changed struct{ State *transfer.State }
 
-// Idle reports that the transfer has nothing to do, and the last request that it has seen. Its
-// actor may be stopped if there was none since.
+// Idle reports that the transfer has nothing to do, and names the last request that its actor has
+// seen. The actor may be stopped if no request was sent since.
 type Idle struct {
 	ID       string
 	LastSeen int
-	// EndedVersion is the version of its record if that has ended.
+	// EndedVersion is the version of the record if the transfer has ended.
 	EndedVersion storage.Version
 }
 

@@ -5,7 +5,7 @@ import (
 	"godwit/transfer"
 )
 
-// performance returns the speed of a running transfer, and what limits it.
+// performance returns the speed of a running transfer and its bottleneck.
 func (t *job) performance() fetch.BottleneckReport {
 	if t.state.Phase != transfer.PhaseRunning {
 		return fetch.BottleneckReport{}

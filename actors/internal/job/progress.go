@@ -18,8 +18,9 @@ import (
 const (
 	// minSample is how long a transfer runs before its speed is estimated.
 	minSample = 300 * time.Millisecond
-	// maxPartTime is how long a part may take if the transfer is to move although its destination
-	// keeps only whole parts. It is less than the time for which a moving transfer may finish them.
+	// maxPartTime is the longest that a part may take for the transfer to be movable when its
+	// destination keeps only whole parts. It is less than the time that a moving transfer gets to
+	// finish its parts.
 	maxPartTime = 5 * time.Second
 )
 
@@ -56,8 +57,8 @@ func (t *job) reportProgress(ctx actor.Context, responded bool) {
 	ctx.Send(t.cfg.Admission, p)
 }
 
-// usefulConnections returns how many connections a download could use: twice as many as it has if
-// their number limits it.
+// usefulConnections returns how many connections a download could use. If the number of connections
+// is the bottleneck, that is twice the current number.
 func (t *job) usefulConnections() int {
 	report := t.performance()
 	if report.Limit != fetch.Connections {

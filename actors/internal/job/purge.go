@@ -39,7 +39,7 @@ func (t *job) removeRecord(ctx actor.Context) {
 	})
 }
 
-// onRemoved answers the requests to delete the transfer, and refuses later ones.
+// onRemoved responds to the requests to delete the transfer, and refuses later requests.
 func (t *job) onRemoved(ctx actor.Context, msg *recordRemoved) {
 	if msg.fenced {
 		t.fenced(ctx)
@@ -62,8 +62,8 @@ func (t *job) refusePurgers(ctx actor.Context, err *errcode.Error) {
 	t.purgers = nil
 }
 
-// answerWhenGone keeps the sender of a Purge until the record is deleted; false for other
-// commands.
+// answerWhenGone delays the response to a Purge until the record is deleted. It returns false for
+// other commands.
 func (t *job) answerWhenGone(ev transfer.Event, sender *actor.PID) bool {
 	if _, ok := ev.(transfer.Purge); !ok {
 		return false

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// removals counts uploads that are being removed, or searched for removal. The actor stays until
-// they are removed, because a command that reports the end must leave nothing behind.
+// removals counts the uploads that are being removed, or looked up for removal. The actor stays
+// until they are removed, because a command that reports the end must leave nothing behind.
 type removals struct {
 	pending int
 	// leaving: the actor was asked to stop.
@@ -62,7 +62,7 @@ func (t *job) abort(e transfer.Remove) func(context.Context) *errcode.Error {
 	}
 }
 
-// cleanedUp handles the end of cleanUp. After the last one the actor may stop.
+// cleanedUp handles the end of a cleanUp. After the last cleanUp the actor may stop.
 func (t *job) cleanedUp() {
 	t.removals.pending--
 	if t.removals.leaving && t.removals.pending == 0 {

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Requests of users, and the answer to the request for a slot.
+// This file handles requests of users, and the response to the request for a slot.
 
 // OnRequest implements owner.Logic.
 func (t *job) OnRequest(ctx actor.Context, request any, sender *actor.PID) {
@@ -100,7 +100,7 @@ func (t *job) recreate(ctx actor.Context, msg *message.Create, sender *actor.PID
 	}
 }
 
-// onTurnRevoked releases the slot. A result that is being published continues.
+// onTurnRevoked releases the slot. Publishing that is in progress continues.
 func (t *job) onTurnRevoked(ctx actor.Context) {
 	switch t.state.Phase {
 	case transfer.PhaseRunning, transfer.PhaseVerifying:
@@ -114,8 +114,8 @@ func (t *job) onTurnRevoked(ctx actor.Context) {
 	}
 }
 
-// mayTake reports whether the transfer can continue with another spec. An upload must send the same
-// content in the same way.
+// mayTake reports whether the transfer can resume with a different spec. An upload must send the
+// same content in the same way.
 func (t *job) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true

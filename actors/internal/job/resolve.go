@@ -17,31 +17,31 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Resolver asks the endpoint of a user for another URL or other headers of a
-// transfer that a declared status has paused. Implementations are safe for
-// concurrent use. The question's body is the JSON of an event; its id is the same when it
-// is asked again after a failure of the node. The context has the namespace of the transfer.
+// Resolver asks a user's endpoint for a new URL or new headers for a transfer that a declared
+// status has paused. Implementations are safe for concurrent use. The request body is the JSON of
+// an event, whose id stays the same when the request is repeated after a node failure. The context
+// has the namespace of the transfer.
 type Resolver interface {
 	Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
 }
 
-// resolveTimeout bounds one question to a resolver.
+// resolveTimeout is the timeout of one request to a resolver.
 const resolveTimeout = 30 * time.Second
 
 // eventAttention is the type of the event that is sent to a resolver.
 const eventAttention webhook.EventType = "godwit.transfer.attention"
 
-// questionData is what it says about the transfer.
+// questionData describes the transfer in a request to a resolver.
 type questionData struct {
 	ID string `json:"id"`
-	// Source has no query.
+	// Source is the source URL without its query.
 	Source   string    `json:"source"`
 	Status   int       `json:"statusCode"`
 	Code     string    `json:"code"`
 	Deadline time.Time `json:"attentionDeadline"`
 }
 
-// resolve asks the resolver. It is bound to no run: a pause does not take it back.
+// resolve asks the resolver. The request belongs to no run, so a pause does not cancel it.
 func (t *job) resolve(ctx actor.Context) {
 	id := questionID(&t.state)
 	body, err := questionOf(&t.state, id).Marshal()
@@ -68,7 +68,8 @@ func (t *job) resolve(ctx actor.Context) {
 	})
 }
 
-// questionID is one for each question, and the same on every node.
+// questionID returns an id that is unique for each question to the resolver, and the same on every
+// node.
 func questionID(s *transfer.State) string {
 	return s.Spec.ID + "." + s.NotBefore.UTC().Format("20060102T150405.000")
 }
@@ -85,7 +86,7 @@ func questionOf(s *transfer.State, id string) webhook.Event {
 	return webhook.Event{Type: eventAttention, ID: id, Subject: s.Spec.ID, Time: s.Updated, Data: raw}
 }
 
-// resolved checks what a resolver answers as if a user had said it.
+// resolved validates a resolver's response in the same way as user input.
 func resolved(r webhook.Resolution, err error) (transfer.Resolved, error) {
 	if err != nil || !r.Found {
 		return transfer.Resolved{}, err

@@ -28,7 +28,7 @@ const discardTimeout = 10 * time.Second
 
 func (t *job) uploads() bool { return t.state.Spec.Direction == request.Upload }
 
-// carryOutSending carries out an effect of an upload; false for any other.
+// carryOutSending executes an effect of an upload. It returns false for any other effect.
 func (t *job) carryOutSending(ctx actor.Context, e any) bool {
 	if !t.uploads() {
 		return false
@@ -70,8 +70,8 @@ func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context
 	t.withSender(ctx, work)
 }
 
-// withSender runs work of the upload, unless the run is finishing: a new session might not be
-// recorded. Events are reported before the run counts the work as ended.
+// withSender runs work of the upload, unless the run is finishing, because a new session might then
+// not be recorded. Events are reported before the run counts the work as ended.
 func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run

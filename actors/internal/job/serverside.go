@@ -15,9 +15,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Effects of a download whose content the server of the destination copies.
+// Effects of a download whose content is copied by the destination's server.
 
-// serverCopy has what the requests of such a download need.
+// serverCopy has the data for the requests of a server-side copy.
 type serverCopy struct {
 	backend.Copier
 	from storage.CopySource
@@ -25,7 +25,8 @@ type serverCopy struct {
 	guard func(context.Context) error
 }
 
-// serverCopy returns a value without a Copier if the backend of the destination is none.
+// serverCopy returns the data for a server-side copy. Its Copier is nil if the destination's
+// backend is not a Copier.
 func (t *job) serverCopy() serverCopy {
 	spec, guard := &t.state.Spec, t.cfg.Stores.Guard
 	b, _ := t.cfg.Stores.Backend(spec, spec.Destination) // without a backend nothing is copied
@@ -43,7 +44,8 @@ func (t *job) serverCopy() serverCopy {
 	return c
 }
 
-// describeSource is open for content that the server is to copy; false if the server cannot.
+// describeSource is like open, for content that the server is to copy. It returns false if the
+// server cannot copy it.
 func (t *job) describeSource(ctx actor.Context, e transfer.Open) bool {
 	if !t.state.WantsServerSide() || t.serverCopy().Copier == nil && !t.state.Gen.ServerSide {
 		return false
@@ -106,7 +108,8 @@ func (t *job) copyFile(ctx actor.Context, opts storage.CompleteOptions) {
 		}
 		info, err := server.CopyFile(c, server.from, name, opts)
 		if err != nil {
-			// A failed condition may be that on the source, which a download then finds changed.
+			// The failed precondition may be the one on the source; a download then detects that
+			// the source has changed.
 			failed := copyFailed(err)
 			failed.Exists = failed.Exists && !opts.Replace
 			return failed

@@ -31,7 +31,7 @@ func (t *job) share(ctx actor.Context) backend.Backend {
 	return t.source
 }
 
-// onCopying releases the connections to the host while none is needed.
+// onCopying releases the connections to the host while the transfer needs none.
 func (t *job) onCopying(ctx actor.Context, msg *copyingChanged) {
 	if msg.run != t.run {
 		return

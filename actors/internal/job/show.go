@@ -35,7 +35,7 @@ func (t *job) visibleState() *transfer.State {
 	return &t.state
 }
 
-// keepVisible keeps the state before the end until the end is recorded.
+// keepVisible preserves the state from before the transfer ended, until the end is recorded.
 func (t *job) keepVisible() {
 	t.beforeEnd, t.previous = t.previous, nil
 	if t.reported == (outline{}) {
@@ -66,9 +66,9 @@ func (t *job) publish(ctx actor.Context) {
 	}
 }
 
-// keepsTurn reports whether a member of a transfer group has stopped, but is recorded as running.
-// If this node crashed, the next one would continue it, so the group must not start another member
-// yet.
+// keepsTurn reports whether a member of a transfer group has stopped, but is still recorded as
+// running. If this node crashed, the next owner would resume the transfer, so the group must not
+// start another member yet.
 func (t *job) keepsTurn() bool {
 	running := string(transfer.PhaseRunning)
 	return t.state.Spec.Group != "" && t.recorded.Status() == running && t.state.Phase.Status() != running

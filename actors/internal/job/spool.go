@@ -27,9 +27,9 @@ func (t *job) spoolRemover() func(context.Context) error {
 	return func(ctx context.Context) error { return store.Delete(ctx, name) }
 }
 
-// dropSource returns a function that removes a spooled source once it is recorded that it is not
-// needed any more; a failed transfer may be retried. After an error it is removed with the
-// transfer.
+// dropSource returns a function that removes a spooled source once the record shows that the source
+// is no longer needed; a failed transfer may still be retried. If the removal fails, the source is
+// removed with the transfer.
 func (t *job) dropSource() func(context.Context) {
 	phase := t.state.Phase
 	if phase != transfer.PhaseCompleted && phase != transfer.PhaseCanceled || phase == t.recorded {

@@ -15,7 +15,7 @@ import (
 
 // Consequences of an event for the meter, and for other transfers from the same host.
 
-// maxHostBusy is the limit for how long one response may stop all transfers from a host.
+// maxHostBusy limits how long one response may stop all transfers from a host.
 const maxHostBusy = 5 * time.Minute
 
 // serverError returns the error of a failed request to a server, or nil for other events.
@@ -31,8 +31,8 @@ func serverError(ev transfer.Event) *errcode.Error {
 	return nil
 }
 
-// raisePanic crashes the actor if an event reports a panic as an error. That is how a panic arrives
-// from a goroutine that several transfers share, which has no transfer's context.
+// raisePanic crashes the actor if an event reports a panic as an error. Panics arrive that way from
+// goroutines that several transfers share, because such goroutines have no transfer's context.
 func raisePanic(ev transfer.Event) {
 	err := serverError(ev)
 	switch ev := ev.(type) {
@@ -63,11 +63,11 @@ func (t *job) reportBusyHost(ctx actor.Context, ev transfer.Event) {
 type takeover string
 
 const (
-	// afterRestart: it was this node's own before.
+	// afterRestart means that an earlier incarnation of this node owned the transfer.
 	afterRestart takeover = "restart"
-	// afterRelease: its owner gave it away.
+	// afterRelease means that the previous owner gave the transfer away.
 	afterRelease takeover = "release"
-	// afterDeath: its owner is gone.
+	// afterDeath means that the previous owner is gone.
 	afterDeath takeover = "death"
 )
 
@@ -81,7 +81,7 @@ func takeoverFrom(owner *recordpb.Owner, node string) takeover {
 	return afterDeath
 }
 
-// runs reports whether the server has answered.
+// runs reports whether the event shows that the server has responded.
 func runs(ev transfer.Event) bool {
 	switch ev.(type) {
 	case transfer.Opened, transfer.SessionOpened, transfer.SessionFound, transfer.Confirmed, transfer.PartSent, transfer.Answered:

@@ -10,9 +10,9 @@ import (
 	"godwit/transfer"
 )
 
-// Trials of transfers that are suspected of ending their nodes; see transfer.Suspicion.
+// Trials of transfers that are suspected of crashing their nodes; see transfer.Suspicion.
 
-// trial is the wait for Config.Trials, and the time in which the transfer holds it. The transfer
+// trial covers the time in which a transfer waits for Config.Trials and then holds it. The transfer
 // keeps its slot while it waits.
 type trial struct {
 	begun bool
@@ -33,7 +33,7 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
 		return false
 	case c.OnDemand:
-		// Users kill commands, and nothing is resumed without them, so only a proven crash counts.
+		// Users kill commands, and nothing resumes without a user, so only a proven crash counts.
 		return owner.GetIncarnation() == c.Crashed
 	case rec.Body.GetSuspicion().GetDeaths() == 0:
 		return true // a first death has no consequence, and is not worth a read of the lease
@@ -87,12 +87,13 @@ func (t *job) onTrialSurvived(ctx actor.Context, msg *trialSurvived) {
 	}
 }
 
-// reviewTrial ends a trial, or the wait for one, that the state does not need any more.
+// reviewTrial ends a trial, or the wait for a trial, if the state no longer needs it.
 func (t *job) reviewTrial() {
 	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || needed && !t.trial.begun {
 		return
 	}
-	// After the pending writes: if the next suspect ends the node, this record must not be on trial.
+	// End the trial after the pending writes: if the next suspect crashes the node, this record
+	// must not be on trial.
 	t.Queue(endTrial{t.trial})
 	if !t.trial.begun {
 		t.Queue(transfer.Release{}) // the state does not know of the slot

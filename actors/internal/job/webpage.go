@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// pageCheck gathers what [webpage.Judge] needs for one request.
+// pageCheck gathers the input of [webpage.Judge] for one request.
 type pageCheck struct {
 	cfg *Config
 	run *fetch.Run
@@ -31,8 +31,8 @@ func (t *job) pageCheck(url string) *pageCheck {
 	return p
 }
 
-// judge adds the verdict on a response to the event that reports it. It returns another event if
-// the verdict is not possible. The body still delivers all its bytes afterwards.
+// judge adds the verdict on a response to the event that reports the response. It returns a
+// different event if no verdict is possible. The body still delivers all its bytes afterwards.
 func (p *pageCheck) judge(ctx context.Context, resp *backend.Response, opened transfer.Opened) transfer.Event {
 	encoding := resp.Validator.Encoding
 	if resp.Offset != 0 || resp.Stored || encoding != "" && encoding != "gzip" || !webpage.Applies(&p.spec, resp.ContentType) {
@@ -96,8 +96,8 @@ func readHead(ctx context.Context, store storage.ObjectStore, name string) ([]by
 	return head, nil
 }
 
-// inflate returns the first bytes of the content that head, the start of a gzip stream, encodes.
-// Any other head is returned as it is.
+// inflate decompresses head if it is the start of a gzip stream, and returns the first bytes of the
+// content. Otherwise it returns head unchanged.
 func inflate(head []byte) []byte {
 	r, err := gzip.NewReader(bytes.NewReader(head))
 	if err != nil {
@@ -110,8 +110,8 @@ func inflate(head []byte) []byte {
 	return inflated
 }
 
-// peek returns the first bytes of a body and puts them back. If they are plain, it reads only until
-// they are settled, so that a slow stream is not held up.
+// peek returns the first bytes of a body and puts them back. If plain is set, it stops reading once
+// [webpage.Settled] reports true, so that a slow stream is not delayed.
 func peek(resp *backend.Response, plain bool) ([]byte, error) {
 	head := make([]byte, 0, webpage.HeadSize)
 	var err error

@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// EntityRequest is a request to a completion group, a transfer group or a task. The answer is a
-// Result with a Body. It may be carried out more than once.
+// EntityRequest is a request to a completion group, a transfer group or a task. The response is a
+// Result with a Body. The request may be executed more than once.
 type EntityRequest struct {
 	At   record.Address
 	Op   string
@@ -23,11 +23,11 @@ func (r *EntityRequest) TransferID() string { return r.At.ID }
 // Ops of entities.
 const (
 	OpCreate = "create"
-	// OpCreateAgain is OpCreate, but replaces a completion group that has ended.
+	// OpCreateAgain is like OpCreate, but replaces a completion group that has ended.
 	OpCreateAgain = "create-again"
 	OpGet         = "get"
-	// OpExists asks whether a group exists; a completion group also answers with its phase, and
-	// whether it has a member.
+	// OpExists asks whether a group exists. A completion group also returns its phase, and whether
+	// it has a member.
 	OpExists = "exists"
 	OpDelete = "delete"
 	// OpJoin adds a transfer to a completion group; OpMember reports the state of a member.
@@ -36,15 +36,15 @@ const (
 	OpEnable = "enable"
 	// OpTaskEnded reports the end of a completion group's task.
 	OpTaskEnded = "task-ended"
-	// OpMembers is OpGet with all members.
+	// OpMembers is like OpGet, but includes all members.
 	OpMembers = "members"
-	// OpRetrySource returns the whole group, for another one that retries its members.
+	// OpRetrySource returns the whole group, so that another group can retry its members.
 	OpRetrySource = "retry-source"
 	OpChange      = "change"
 	OpRedeliver   = "redeliver"
 	OpCancel      = "cancel"
 	// OpPause stops a sync or a batch until OpResume or OpCreate. OpRun starts a run of a sync, and
-	// OpApprove the deletions that a run has held.
+	// OpApprove starts the deletions that a run has held back.
 	OpPause   = "pause"
 	OpResume  = "resume"
 	OpRun     = "run"
@@ -60,14 +60,14 @@ type TurnRequest struct {
 // TransferID implements ForTransfer.
 func (r *TurnRequest) TransferID() string { return r.ID }
 
-// Member is a transfer as its groups know it.
+// Member is the view that groups have of a transfer.
 type Member struct {
 	ID                 string
 	Phase              transfer.Phase
 	Priority           request.Priority
 	Created, NotBefore time.Time
-	// Group and CompletionGroup are its groups, "" for none; Turn: it has a turn in its transfer
-	// group.
+	// Group and CompletionGroup are the transfer's groups, "" for none. Turn means that the
+	// transfer has a turn in its transfer group.
 	Group, CompletionGroup string
 	Turn                   bool
 }

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Result answers a request: either a snapshot or an error.
+// Result is the response to a request: either a snapshot or an error.
 type Result struct {
 	Snapshot *record.Snapshot
 	Created  bool
@@ -20,7 +20,7 @@ type Result struct {
 	Reasons     []string
 	// WhyQueued is why the transfer may not request a slot, "" if it may.
 	WhyQueued string
-	// Body is the answer of an entity.
+	// Body is the response of an entity.
 	Body []byte
 	Err  *errcode.Error
 	// Holder is the node that has the transfer, if that is known.
@@ -33,7 +33,7 @@ type Answer struct {
 	Result *Result
 }
 
-// AnswerAs converts the answer of an actor to its type R.
+// AnswerAs converts the response of an actor to type R.
 func AnswerAs[R any](answer any, err error) (R, error) {
 	res, ok := answer.(R)
 	if err == nil && !ok {
@@ -49,15 +49,15 @@ type Create struct {
 	Replace bool
 }
 
-// Command applies a command if ETag is empty or the current one.
+// Command applies a command if ETag is empty or matches the current ETag.
 type Command struct {
 	ID    string
 	Event transfer.Event
 	ETag  string
 }
 
-// Get requests a snapshot, with reasons why the transfer does not run. Attached: a client follows
-// it.
+// Get requests a snapshot, with the reasons why the transfer does not run. Attached means that a
+// client follows the transfer.
 type Get struct {
 	ID       string
 	Attached bool
@@ -81,15 +81,16 @@ func (r *Get) TransferID() string { return r.ID }
 // may take to finish.
 type StopAll struct {
 	Grace time.Duration
-	// NodeStays: only the shard leaves, so its transfers need not stop before it can.
+	// NodeStays means that only the shard is leaving, so its transfers need not stop before the
+	// shard is able to leave.
 	NodeStays bool
 }
 
-// LinksChanged reports that transfers may run which waited for a link, or for the node.
+// LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
 type LinksChanged struct{}
 
-// Numbered is a request with a number, which an idle actor reports back. A nil message only has
-// the number.
+// Numbered is a request with a number, which an idle actor reports back. If the message is nil,
+// Numbered carries only the number.
 type Numbered struct {
 	Number  int
 	Message any

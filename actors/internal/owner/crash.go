@@ -11,8 +11,8 @@ import (
 	"godwit/panics"
 )
 
-// CrashLimit is how often in a row an actor may panic before it is given up; Memory is how long
-// after a crash another one is still in a row with it.
+// CrashLimit is how many consecutive panics an actor may have before it is abandoned. Memory is the
+// longest time between two crashes that count as consecutive.
 const (
 	CrashLimit = 5
 	Memory     = time.Hour
@@ -21,9 +21,9 @@ const (
 // CrashMessage is the level at which messages to actors are logged.
 const CrashMessage = slog.LevelDebug - 4
 
-// LogCrashes logs the first stack of a panic, because the runtime passes on only the value. An actor that
-// receives a *panics.Error from one of its goroutines panics with it. Log also logs all messages
-// at LevelMessage.
+// LogCrashes logs the original stack of a panic, because the runtime passes on only the value. An
+// actor that receives a *panics.Error from one of its goroutines panics with that error. LogCrashes
+// also logs all messages at level [CrashMessage].
 func LogCrashes(log *slog.Logger) actor.PropsOption {
 	return actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
 		return func(c actor.ReceiverContext, env *actor.MessageEnvelope) {

@@ -17,15 +17,15 @@ import (
 type Logic interface {
 	// Load loads the record. It must lead to Own or Lose.
 	Load(ctx actor.Context)
-	// OnRequest handles a request, and answers it at once or by a [Reply].
+	// OnRequest handles a request, and responds immediately or with a [Reply].
 	OnRequest(ctx actor.Context, request any, sender *actor.PID)
-	// Execute carries out a pending effect.
+	// Execute executes a pending effect.
 	Execute(ctx actor.Context, effect any)
 	// OnResult handles the result of a goroutine or a timer.
 	OnResult(ctx actor.Context, msg any)
 	// OnIdle is called when nothing is pending; lastSeen is the number of the last request.
 	OnIdle(ctx actor.Context, lastSeen int)
-	// OnStop stops timers, and refuses requests that wait for an answer outside of Pending.
+	// OnStop stops timers, and refuses requests that wait for a response outside of Pending.
 	OnStop(ctx actor.Context)
 }
 
@@ -37,14 +37,14 @@ type Actor struct {
 	// Scope ends with this instance of the actor, or when the record is lost. Results of an
 	// earlier scope are ignored.
 	Scope *Scope
-	// Pending are effects and answers that are still to be carried out. awaiting: they wait, for
-	// example for the end of a write.
+	// Pending has the effects and responses that are still to be executed. awaiting means that they
+	// are blocked, for example until a write ends.
 	Pending  []any
 	awaiting bool
 	// owns: the record is loaded and belongs to this node. Before that, requests are held.
 	owns bool
 	held []message.Held
-	// refusal is the answer to all requests, once it is set.
+	// refusal, once set, is the response to all requests.
 	refusal *errcode.Error
 	seen    int
 }
@@ -54,7 +54,7 @@ type (
 	workResult struct {
 		scope *Scope
 		msg   any
-		// awaited: pending effects have waited for it.
+		// awaited means that the pending effects have waited for this result.
 		awaited bool
 	}
 	// crashed is a panic in a goroutine.
@@ -62,8 +62,9 @@ type (
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply answers a request after everything that was pending before it. With Through, the
-	// answer goes through another actor, which has then handled all earlier messages of this one.
+	// Reply responds to a request after all earlier pending effects. If Through is set, the
+	// response goes through that actor, which has by then handled all earlier messages from this
+	// actor.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
@@ -152,7 +153,7 @@ func (a *Actor) Close(ctx actor.Context, err *errcode.Error) {
 	a.Lose(ctx, err)
 }
 
-// Refuse refuses all requests that were not carried out.
+// Refuse refuses all requests that were not executed.
 func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
 	for _, h := range a.held {
 		Refuse(ctx, h.Sender, err)
@@ -165,7 +166,7 @@ func (a *Actor) Refuse(ctx actor.Context, err *errcode.Error) {
 	a.held, a.Pending = nil, nil
 }
 
-// Refuse answers a request with an error, if it has a sender.
+// Refuse responds to a request with an error, if the request has a sender.
 func Refuse(ctx actor.Context, to *actor.PID, err *errcode.Error) {
 	if to != nil {
 		ctx.Send(to, &message.Result{Err: err})
@@ -183,10 +184,10 @@ func (a *Actor) ask(ctx actor.Context, request any, sender *actor.PID) {
 	}
 }
 
-// Queue adds effects and answers to the pending ones.
+// Queue appends effects and responses to Pending.
 func (a *Actor) Queue(effects ...any) { a.Pending = append(a.Pending, effects...) }
 
-// Step carries out pending effects until one must be waited for.
+// Step executes pending effects until it must wait for one of them.
 func (a *Actor) Step(ctx actor.Context) {
 	for a.owns && !a.awaiting && len(a.Pending) > 0 {
 		next := a.Pending[0]
@@ -217,12 +218,12 @@ func (a *Actor) onResult(ctx actor.Context, msg *workResult) {
 	a.Step(ctx)
 }
 
-// Go runs work in a goroutine. Its result is passed to the logic, unless it is nil. If it panics,
-// the actor panics.
+// Go runs work in a goroutine, and passes a non-nil result to the logic. If work panics, the actor
+// panics.
 func (a *Actor) Go(ctx actor.Context, work func(context.Context) any) { a.run(ctx, work, false) }
 
-// Await is like Go, but pending effects wait for the result: for ever if it is nil, since the
-// actor is about to stop.
+// Await is like Go, but pending effects wait for the result. If the result is nil, they wait
+// forever, since the actor is about to stop.
 func (a *Actor) Await(ctx actor.Context, work func(context.Context) any) {
 	a.awaiting = true
 	a.run(ctx, work, true)

@@ -97,8 +97,8 @@ func result(t *testing.T, f *actor.Future) *message.Result {
 	return answer.(*message.Result)
 }
 
-// TestOrder sends requests before the record is loaded: each answer comes after the write of its
-// change.
+// TestOrder sends requests before the record is loaded. Each response must come after the write of
+// its change.
 func TestOrder(t *testing.T) {
 	inActor(t, func(c *counter, ask func(int) *actor.Future) {
 		began := time.Now()

@@ -9,13 +9,13 @@ import (
 	"godwit/panics"
 )
 
-// Scope is the time between an actor's start and its end or restart. It is the context
-// of everything that the actor begins in between.
+// Scope covers the time between an actor's start and its end or restart. It is the context of all
+// work that the actor begins in that time.
 type Scope struct {
 	context.Context
 	// Stop ends the scope. It may be called more than once.
 	Stop context.CancelFunc
-	// Pool runs its work; it may be nil.
+	// Pool runs the scope's work; it may be nil.
 	Pool *Pool
 }
 
@@ -25,8 +25,8 @@ func NewScope(parent context.Context) *Scope {
 	return &Scope{Context: ctx, Stop: stop}
 }
 
-// Go runs work in a goroutine and sends what it returns to the actor, unless that is nil
-// or the scope has ended. If work panics, the actor receives the *panics.Error and crashes.
+// Go runs work in a goroutine and sends the result to the actor, unless the result is nil or the
+// scope has ended. If work panics, the actor receives the *panics.Error and crashes.
 func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	self, root := ctx.Self(), ctx.ActorSystem().Root
 	s.Pool.Schedule(func() {
@@ -40,8 +40,7 @@ func (s *Scope) Go(ctx actor.Context, work func(context.Context) any) {
 	})
 }
 
-// SendLater sends an actor a message of its own after a while, if the timer is not
-// stopped before.
+// SendLater sends msg to the current actor after a delay, unless the timer is stopped first.
 func SendLater(ctx actor.Context, after time.Duration, msg any) *time.Timer {
 	self, root := ctx.Self(), ctx.ActorSystem().Root
 	return time.AfterFunc(after, panics.Guard(context.Background(), func() { root.Send(self, msg) }))

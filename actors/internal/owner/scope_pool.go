@@ -25,7 +25,7 @@ func (p *Pool) Close() {
 	p.idle, p.closed = nil, true
 }
 
-// Schedule runs work at once, on a new goroutine if none is idle or if the pool is nil.
+// Schedule runs work immediately, on a new goroutine if none is idle or if the pool is nil.
 func (p *Pool) Schedule(work func()) {
 	if p == nil {
 		go work()

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 )
 
-// No function waits for another one, few goroutines stay, and none after Close: the bubble would
-// report it.
+// TestPool checks that no function waits for another, that few goroutines stay idle, and that none
+// remains after Close, which the synctest bubble would report.
 func TestPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &Pool{}

@@ -11,7 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// worker begins work when it starts, and keeps what it is told.
+// worker begins work when it starts, and records the messages that it receives.
 type worker struct {
 	scope *Scope
 	told  []string
@@ -34,7 +34,7 @@ func (w *worker) Receive(ctx actor.Context) {
 	}
 }
 
-// TestScope has an actor told what its work comes to, until its scope ends.
+// TestScope checks that an actor receives the results of its work until its scope ends.
 func TestScope(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {

@@ -6,12 +6,12 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// Claims decides which records a node may write. The owner of a shard may write its records,
-// whoever wrote them last. The exceptions are writers that do not use the table: commands on a
-// data folder, which may share the state store with a server, and nodes of the first release. They
-// keep the records that they have not released until they have ended.
+// Claims decides which records a node may write. The owner of a shard may write the shard's
+// records, regardless of their last writer. The exceptions are writers that do not use the table:
+// commands on a data folder, which may share the state store with a server, and nodes of the first
+// release. Such a writer keeps its unreleased records until it has ended.
 type Claims struct {
-	// Node is the name of this node; Alone: it has no cluster.
+	// Node is the name of this node. Alone means that the node has no cluster.
 	Node  string
 	Alone bool
 	Nodes *Nodes
@@ -19,7 +19,7 @@ type Claims struct {
 	Serves func(Owner) bool
 }
 
-// Writer returns the last writer of a record that is not released, or Nobody if that is this node.
+// Writer returns the last writer of an unreleased record, or Nobody if that writer is this node.
 func (c *Claims) Writer(written *recordpb.Envelope) Owner {
 	owner := written.GetOwner()
 	if owner.GetReleased() || owner.GetNode() == c.Node {

@@ -62,8 +62,8 @@ func (d *Directory) Give(recipients map[int]Owner, deadline time.Time) {
 	}
 }
 
-// Lags reports whether this node has been unable to read the table for a duration. It would not
-// notice the shards that it is given.
+// Lags reports whether this node has been unable to read the table for the given duration. Such a
+// node would not notice shards that it is given.
 func (d *Directory) Lags(by time.Duration) bool {
 	keeper := d.keeper.Load()
 	if keeper == nil {

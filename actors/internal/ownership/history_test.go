@@ -12,9 +12,9 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// A history simulates a few minutes of a cluster whose nodes pause, crash, fall idle, lose the
-// store or its responses, and are wrong about who is alive. The tested code decides who owns what
-// and which lease is revoked; clocks, the store, renewals and the work are simulated.
+// A history simulates a few minutes of a cluster whose nodes pause, crash, become idle, lose the
+// store or its responses, and misjudge which nodes are alive. The code under test decides who owns
+// each shard and which lease is revoked; clocks, the store, renewals and the work are simulated.
 const (
 	historyNodes, historyShards = 4, 8
 
@@ -56,7 +56,7 @@ const (
 	rejectingFirewall
 	// mixedVersions: half of the nodes know neither revocation nor idle leases.
 	mixedVersions
-	// storeOutages: the only faults are those of the store for all nodes, and wrong suspicions.
+	// storeOutages: the only faults are store outages that affect all nodes, and false suspicions.
 	storeOutages
 	scenarios
 )
@@ -84,7 +84,7 @@ const (
 	deafWhileIdle
 	// outageCounts lets leases expire while the observer cannot renew its own.
 	outageCounts
-	// forgottenRefusal does not keep in the lease that a refusal was misleading.
+	// forgottenRefusal does not record in the lease that a refusal was misleading.
 	forgottenRefusal
 	// blindPublish publishes without a conditional write of the record.
 	blindPublish
@@ -109,7 +109,7 @@ type simulation struct {
 	broken   brokenRule
 	now      time.Time
 	nodes    [historyNodes]*simNode
-	// violation is the first broken promise.
+	// violation is the first violated invariant.
 	violation string
 
 	refusesWritesTo time.Time
@@ -153,7 +153,7 @@ func (w *simulation) inject(f fault) {
 	}
 }
 
-// simulate runs a history and returns the first broken promise, or "".
+// simulate runs a history and returns the first violated invariant, or "".
 func simulate(seed uint64, faults []fault, s scenario, broken brokenRule) string {
 	w := &simulation{
 		rand: rand.New(rand.NewPCG(seed, 0)), scenario: s, broken: broken, now: time.Unix(1e9, 0), table: make(Table, historyShards),

@@ -26,8 +26,8 @@ const (
 	leaseCheckInterval = 250 * time.Millisecond
 	// errorBackoff is the delay after an error of the store.
 	errorBackoff = 500 * time.Millisecond
-	// conflictBackoff is the delay after maxConflicts write conflicts in a row. There is no delay
-	// before, because each conflict has a winner.
+	// conflictBackoff is the delay after maxConflicts consecutive write conflicts. Earlier
+	// conflicts cause no delay, because each conflict has a winner.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout of one request to the store.
@@ -44,8 +44,8 @@ type Config struct {
 	// Order receives instructions for shards, Changed each new table. Neither may block.
 	Order   func(Orders)
 	Changed func(Table)
-	// Hint tells another member to read the table: shards are requested from it, or were given to
-	// it.
+	// Hint tells another member to read the table, because shards are requested from that member or
+	// were given to it.
 	Hint   func(ctx context.Context, member placement.Member) error
 	Logger *slog.Logger
 }
@@ -55,7 +55,7 @@ type Keeper struct {
 	cfg     Config
 	updates updates
 	wake    chan struct{}
-	// unread is since when a change of the table waits to be read, or nil.
+	// unread is the time since which a change of the table has been waiting to be read, or nil.
 	unread atomic.Pointer[time.Time]
 
 	// The following fields are used by Run only.
@@ -66,10 +66,10 @@ type Keeper struct {
 	record  *recordpb.Owners
 	version storage.Version
 	read    time.Time
-	// began is when Run started; complete: Orders.Complete was sent.
+	// began is when Run started. complete means that Orders.Complete was sent.
 	began    time.Time
 	complete bool
-	// unsettled is when there was last something to do.
+	// unsettled is when the Keeper last had work to do.
 	unsettled time.Time
 	// conflicts counts write conflicts.
 	conflicts int
@@ -238,7 +238,7 @@ func (k *Keeper) readTable(ctx context.Context) error {
 	rec, err := k.cfg.Records.Get(ctx, Key)
 	switch {
 	case storage.KindOf(err) == storage.ErrNotFound:
-		// The store is new or of an older version: all shards are free.
+		// The store is new or was written by an older version, so all shards are free.
 		k.table, k.record, k.version = make(Table, k.cfg.Shards), nil, ""
 	case err != nil:
 		return err

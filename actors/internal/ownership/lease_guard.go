@@ -15,9 +15,9 @@ var (
 	errLate   = errors.New("this node cannot renew its lease in the state store")
 )
 
-// Guard holds back the actions of a node while other nodes may take over its work. Since a process
-// can be paused at any point, the guard is asked before each action. While the lease is late or
-// idle the action waits for a renewal, which proves that the lease was not revoked. Actions of an
+// Guard blocks the actions of a node while other nodes may take over its work. Since a process can
+// be paused at any point, the guard is checked before each action. While the lease is late or idle,
+// the action waits for a renewal, which proves that the lease was not revoked. Actions of an
 // incarnation that has ended are refused. If the lease is lost after the check, the store refuses
 // the conditional writes of the stale owner.
 type Guard struct {
@@ -27,13 +27,13 @@ type Guard struct {
 	mu sync.Mutex
 	// incarnation is empty while the node is fenced.
 	incarnation string
-	// renewed: due is the start of a successful renewal. Otherwise a renewal has been needed since
-	// then, unless the lease is idle.
+	// If renewed is set, due is the start of a successful renewal. Otherwise a renewal has been
+	// needed since due, unless the lease is idle.
 	renewed, idle bool
 	due           instant
 	// wasLate is when the last period of lateness ended.
 	wasLate time.Time
-	// used is the time of the last action; busy counts those that wait or are in progress.
+	// used is the time of the last action; busy counts the actions that are waiting or in progress.
 	used instant
 	busy int
 	// changed is closed when waiting actions must check again; nil if none waits.
@@ -134,9 +134,9 @@ func (g *Guard) Busy() (done func()) {
 }
 
 // Check returns nil once the node certainly holds the lease as the incarnation of ctx, and a
-// temporary error if that incarnation or ctx has ended. A context without an incarnation is that
-// of an external request, which any incarnation may serve and which waits no longer than Limit.
-// Op and name are for the error.
+// temporary error if that incarnation or ctx has ended. A context without an incarnation belongs to
+// an external request, which any incarnation may serve and which waits no longer than Limit. op and
+// name appear in the error.
 func (g *Guard) Check(ctx context.Context, op, name string) error {
 	changed, err := g.try(ctx)
 	if changed != nil {

@@ -16,9 +16,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// holder renews the lease of this node, or reads it while it is idle. If another node has revoked
-// the lease, the holder stops the work and writes a lease for a new incarnation, which starts the
-// work again.
+// holder renews the lease of this node, or polls the lease while it is idle. If another node has
+// revoked the lease, the holder stops the work and writes a lease for a new incarnation, which
+// restarts the work.
 type holder struct {
 	cfg LeaseConfig
 	// worker runs the work of this node.
@@ -28,27 +28,27 @@ type holder struct {
 	// new incarnation.
 	lease, next *recordpb.Lease
 	version     storage.Version
-	// renewed is when the lease was last written, timer sends the next tick.
+	// renewed is when the lease was last written. timer sends the next tick.
 	renewed instant
 	timer   *time.Timer
 	// renewal is the write in progress, or nil.
 	renewal *renewal
 	fenced  bool
-	// leaseWaiters get an answer when the lease is held, releaseWaiters when it is released.
+	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
 	// releasing: the next write releases the lease.
 	releasing bool
 	// running is the last report of the worker.
 	running Running
-	// late: it was logged that the lease is late.
+	// late means that the lateness of the lease has been logged.
 	late bool
 	// uncleanStart: the previous incarnation did not release its lease.
 	uncleanStart bool
-	// full: it was logged that there is no space for the lease.
+	// full means that the lack of space for the lease has been logged.
 	full bool
 }
 
-// Requests to the holder. The answer is leaseDone, except for RestartWork.
+// Requests to the holder. The response is leaseDone, except for RestartWork.
 type (
 	// AwaitLease is answered when the lease is held.
 	AwaitLease struct{}
@@ -58,20 +58,20 @@ type (
 	SetRole struct{ Role Role }
 	// RestartWork stops all work and starts it again with a new incarnation.
 	RestartWork struct{}
-	// leaseDone is the answer to a request that was carried out.
+	// leaseDone is the response to a request that was executed.
 	leaseDone struct{}
 )
 
 // Messages between the holder and the worker.
 type (
-	// LeaseLost stops all work at once: other nodes may take over.
+	// LeaseLost stops all work immediately, because other nodes may take over.
 	LeaseLost struct{}
 	// LeaseRegained starts the work again, with a new incarnation.
 	LeaseRegained struct{ Incarnation string }
-	// ReportRunning asks for the running jobs. The answer is Running.
+	// ReportRunning requests the running jobs. The response is Running.
 	ReportRunning struct{}
-	// Running has the ids of some running jobs, for the next lease. Busy: some job runs, verifies
-	// or publishes.
+	// Running has the ids of some running jobs, for the next lease. Busy means that some job is
+	// running, verifying or publishing.
 	Running struct {
 		IDs  []string
 		Busy bool
@@ -100,8 +100,8 @@ type (
 type LeaseConfig struct {
 	// Lease is the first lease: name, incarnation and addresses of this node.
 	Lease *recordpb.Lease
-	// Renewal is the interval of renewals. Work is suspended after Timeout without one. An idle
-	// lease is read once per Timeout.
+	// Renewal is the interval between renewals. Work is suspended after Timeout without a renewal.
+	// An idle lease is read once per Timeout.
 	Renewal, Timeout time.Duration
 	// Records is the store of leases, and Write writes a record without retries. The guard applies
 	// to neither.
@@ -208,8 +208,8 @@ func (h *holder) onTick(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// poll reads an idle lease. A node that doubts this one changes the lease, and revokes it unless a
-// renewal follows.
+// poll reads an idle lease. A node that suspects this node of having ended changes the lease, and
+// revokes it unless a renewal follows.
 func (h *holder) poll(ctx actor.Context) {
 	node, expected := h.next.GetNode(), h.version
 	h.scope.Go(ctx, func(c context.Context) any {
@@ -223,7 +223,7 @@ func (h *holder) poll(ctx actor.Context) {
 	})
 }
 
-// onWoken renews an idle lease, because an action waits for that.
+// onWoken renews an idle lease, because an action is waiting for the renewal.
 func (h *holder) onWoken(ctx actor.Context) {
 	if h.scope.Err() != nil || !h.next.GetIdle() {
 		return
@@ -259,8 +259,8 @@ type renewal struct {
 	scope       *owner.Scope
 	lease, last *recordpb.Lease
 	version     storage.Version
-	// began is when the first attempt started, tried when the last one did; open is the number of
-	// attempts without a result.
+	// began is when the first attempt started, and tried is when the last attempt started. open is
+	// the number of attempts without a result.
 	began, tried instant
 	open         int
 }
@@ -310,7 +310,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 	switch {
 	case msg.err == nil:
 		h.full = false
-		// Other nodes may have read it at that time already.
+		// Other nodes may have read the lease as early as the start of the renewal.
 		h.version, h.renewed = msg.version, msg.renewal.began
 		h.onRenewed(ctx, msg)
 		h.schedule(ctx)
@@ -400,7 +400,7 @@ func (h *holder) reportSelf(lease *recordpb.Lease) {
 	})
 }
 
-// onSetRole reports the new role at once; the lease has it from the next renewal on.
+// onSetRole reports the new role immediately; the next renewal writes it to the lease.
 func (h *holder) onSetRole(ctx actor.Context, msg *SetRole) {
 	h.next.Draining, h.next.Cordoned = msg.Role.Draining, msg.Role.Cordoned
 	h.uncleanStart = false

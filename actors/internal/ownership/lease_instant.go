@@ -2,8 +2,8 @@ package ownership
 
 import "time"
 
-// instant is a time that does not depend on the wall clock: the monotonic clock, which on some
-// systems stops while the machine is suspended, and the total time of suspension.
+// instant is a time that does not depend on the wall clock. It consists of the monotonic clock,
+// which on some systems stops while the machine is suspended, and the total time of suspension.
 type instant struct {
 	at        time.Time
 	suspended time.Duration

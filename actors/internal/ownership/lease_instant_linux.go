@@ -16,7 +16,8 @@ func sinceBoot() time.Duration {
 }
 
 // suspended returns how long the machine was suspended since this process started, in whole
-// seconds. If the process is paused after now was read, that time is included: it has passed too.
+// seconds. The result includes any pause of the process after now was read, since that time has
+// also passed.
 func suspended(now time.Time) time.Duration {
 	return (sinceBoot() - processSinceBoot - now.Sub(process)).Round(time.Second)
 }

@@ -26,8 +26,8 @@ func (e *revokedError) Error() string {
 	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
 }
 
-// write replaces last, the lease with the given version. Without a version it replaces the lease
-// of the previous process; crashed reports whether that one was not released.
+// write replaces last, the lease with the given version. Without a version it replaces the lease of
+// the previous process; crashed reports whether that lease was not released.
 func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
 	key := key(lease.Node)
 	if version == "" {
@@ -58,7 +58,8 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
 		return "", false, err // another process has written it
 	case there.GetRenewals() > lease.GetRenewals():
-		// This attempt is stale. Were it idle, it would replace a lease under which the node works.
+		// This attempt is stale. If it were idle, it would replace a lease under which the node is
+		// working.
 		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
 	}
 	// The response to an earlier write was lost, or another node has woken the lease. That may
@@ -118,8 +119,9 @@ func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string
 	return lease, rec.Version, nil
 }
 
-// Died reports whether an incarnation that has ended may have died: its lease says neither that it
-// was released nor that its process outlived it. It returns false if the lease cannot be read.
+// Died reports whether an incarnation that has ended may have died, which is the case unless its
+// lease shows that it was released or that its process outlived the incarnation. Died returns false
+// if the lease cannot be read.
 func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
 	lease, _, err := ReadLeaseRecord(ctx, store, node)
 	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
@@ -131,8 +133,8 @@ func newIncarnation() string { return ulid.Make().String() }
 
 // Role is the role that an operator gave to a node.
 type Role struct {
-	// Draining: the node gives away its shards and refuses requests. Cordoned: it gives away its
-	// shards and still answers requests.
+	// A Draining node gives away its shards and refuses requests. A Cordoned node gives away its
+	// shards but still serves requests.
 	Draining, Cordoned bool
 }
 

@@ -17,7 +17,8 @@ type guardedRecords struct {
 	guard *Guard
 }
 
-// write runs a write when the guard permits it. A store that delays the write asks the guard again.
+// write runs a write when the guard permits it. A store that delays the write checks the guard
+// again.
 func (s guardedRecords) write(ctx context.Context, op, key string, do func(context.Context) error) error {
 	defer s.guard.Busy()()
 	if err := s.guard.Check(ctx, op, key); err != nil {
@@ -49,7 +50,8 @@ func (s guardedRecords) Delete(ctx context.Context, key string, old storage.Vers
 	return s.write(ctx, "delete", key, func(ctx context.Context) error { return s.RecordStore.Delete(ctx, key, old) })
 }
 
-// Objects returns a store that refuses to begin, publish and remove objects while the guard does.
+// Objects returns a store that begins, publishes and removes objects only when the guard permits
+// it.
 func (g *Guard) Objects(store storage.ObjectStore) storage.ObjectStore {
 	guarded := guardedObjects{store, g}
 	if sited, ok := store.(storage.Sited); ok {
@@ -63,7 +65,7 @@ type guardedObjects struct {
 	guard *Guard
 }
 
-// OpenRange implements [storage.RangeOpener], also for a store that reads to the end.
+// OpenRange implements [storage.RangeOpener], even for a store that can only read to the end.
 func (s guardedObjects) OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, storage.ObjectInfo, error) {
 	if ranges, ok := s.ObjectStore.(storage.RangeOpener); ok {
 		return ranges.OpenRange(ctx, name, offset, length)

@@ -14,7 +14,8 @@ const (
 	// defaultLeaseTimeout is the timeout of leases that have none.
 	defaultLeaseTimeout = 10 * time.Second
 	// neverExpires is the timeout shown to older versions. They take the shards of an expired lease
-	// without revoking it, so its node could renew it and resume work on these shards.
+	// without revoking it, so the lease's node could renew the lease and resume work on these
+	// shards.
 	neverExpires = 365 * 24 * time.Hour
 )
 
@@ -36,8 +37,8 @@ func expiry(lease *recordpb.Lease) time.Duration {
 	return defaultLeaseTimeout * 3 / 2
 }
 
-// leases has the observed leases of other nodes. Clocks of nodes are never compared: only the time
-// counts for which this node has observed a lease without a renewal.
+// leases has the observed leases of other nodes. Clocks of different nodes are never compared; all
+// that matters is how long this node has observed a lease without a renewal.
 type leases map[string]*observedLease
 
 // observedLease is the lease of a node as last read.
@@ -50,8 +51,8 @@ type observedLease struct {
 	unchangedSince, readAt, readEnd time.Time
 }
 
-// observe adds a lease that was read between two times. The time without a renewal counts from
-// zero after a gap in the observation, and when an idle lease is woken.
+// observe adds a lease that was read between began and ended. The time without a renewal restarts
+// at zero after a gap in the observation, and when an idle lease is woken.
 func (l leases) observe(node string, now observedLease, began, ended time.Time) {
 	now.unchangedSince, now.readAt, now.readEnd = ended, began, ended
 	last := l[node]
@@ -61,8 +62,8 @@ func (l leases) observe(node string, now observedLease, began, ended time.Time) 
 	l[node] = &now
 }
 
-// sameRenewal reports whether the node of the lease has not written it between two reads. Other
-// nodes may have.
+// sameRenewal reports whether the lease's own node did not write it between two reads. Other nodes
+// may have written it.
 func (o *observedLease) sameRenewal(other *observedLease) bool {
 	if o.Lease == nil || other.Lease == nil {
 		return o.Version == other.Version
@@ -70,29 +71,29 @@ func (o *observedLease) sameRenewal(other *observedLease) bool {
 	return o.Lease.GetIncarnation() == other.Lease.GetIncarnation() && o.Lease.GetRenewals() == other.Lease.GetRenewals()
 }
 
-// evidence is what a node knows about a doubted owner besides its lease.
+// evidence is a node's knowledge about a suspected owner, apart from the owner's lease.
 type evidence struct {
 	// Known is a time at which the owner was known to exist.
 	Known time.Time
-	// Refused: the port of the owner has accepted connections, and now refuses them.
+	// Refused means that the owner's port accepted connections earlier, and now refuses them.
 	Refused bool
 	// Late is when the observer's own lease was last late. Earlier time does not count, because
 	// the store may have been unavailable for the owner too.
 	Late time.Time
 }
 
-// verdict is the next step for a doubted owner.
+// verdict is the next step for a suspected owner.
 type verdict int
 
 const (
 	// wait means that the owner may be alive.
 	wait verdict = iota
-	// wake means that the lease is idle and must be replaced with [Woken], which a living owner
-	// notices and answers with a renewal.
+	// wake means that the lease is idle and must be replaced with [Woken]. A live owner notices the
+	// change and renews the lease.
 	wake
 	// revoke means that the owner has ended if its lease can be replaced with [Revoked].
 	revoke
-	// Ended means that the lease is released or revoked, or that of a newer incarnation.
+	// Ended means that the lease is released or revoked, or belongs to a newer incarnation.
 	Ended
 )
 

@@ -14,7 +14,7 @@ import (
 	"godwit/storage"
 )
 
-// recentRead is how long a lease that was read need not be read again.
+// recentRead is how long after a read a lease need not be read again.
 const recentRead = time.Second
 
 // Nodes reads and revokes the leases of other nodes. It is safe for concurrent use.
@@ -46,8 +46,9 @@ type OwnLease interface {
 // maxEnded is the limit for ended.
 const maxEnded = 1000
 
-// Resolve reports whether an incarnation has certainly ended. It reads its lease, and wakes or
-// revokes that if it is time to. After an error of the store the incarnation counts as alive.
+// Resolve reports whether an incarnation has certainly ended. It reads the incarnation's lease, and
+// wakes or revokes the lease when that is due. After an error of the store the incarnation counts
+// as alive.
 func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	if verdict, seen := n.judge(o, e); verdict == Ended && time.Since(seen.readEnd) < recentRead {
 		return true
@@ -69,7 +70,7 @@ func (n *Nodes) Resolve(ctx context.Context, o Owner, e evidence) bool {
 	return verdict == Ended
 }
 
-// judge returns the verdict on an incarnation with the lease on which it rests.
+// judge returns the verdict on an incarnation, and the lease on which the verdict is based.
 func (n *Nodes) judge(o Owner, e evidence) (verdict, *observedLease) {
 	if n.Own != nil {
 		e.Late = n.Own.LastLate()
@@ -104,8 +105,8 @@ func (n *Nodes) observe(node string, now observedLease, began time.Time) {
 	n.leases.observe(node, now, began, time.Now())
 }
 
-// replace writes the lease of another node if that still has the old version. If the write fails
-// or its outcome is unknown, replace reads the lease again and returns false.
+// replace writes the lease of another node if the lease still has the old version. If the write
+// fails or its outcome is unknown, replace reads the lease again and returns false.
 func (n *Nodes) replace(ctx context.Context, node string, lease *recordpb.Lease, old storage.Version) bool {
 	began := time.Now()
 	body, err := proto.Marshal(lease)
@@ -156,8 +157,8 @@ func (n *Nodes) usesOwners(o Owner) bool {
 	return seen != nil && seen.Lease.GetUsesOwners() && seen.Lease.GetIncarnation() == o.Incarnation
 }
 
-// Member returns an owner that gossip does not know as described by its lease, or nil if the lease
-// was not read or is that of another incarnation.
+// Member builds a member from the lease of an owner that gossip does not know. It returns nil if
+// the lease was not read or belongs to a different incarnation.
 func (n *Nodes) Member(o Owner) *placement.Member {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -168,7 +169,7 @@ func (n *Nodes) Member(o Owner) *placement.Member {
 	return &placement.Member{Name: o.Node, Incarnation: o.Incarnation, RemoteAddr: seen.Lease.GetRemoteAddr(), State: placement.Alive}
 }
 
-// checkEnded is Resolve for frequent calls: it reads a lease at most once per second.
+// checkEnded is like Resolve, but for frequent calls: it reads a lease at most once per second.
 func (n *Nodes) checkEnded(ctx context.Context, o Owner) bool {
 	e := evidence{Known: time.Now()}
 	n.mu.Lock()

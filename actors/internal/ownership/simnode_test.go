@@ -21,7 +21,8 @@ type finish struct {
 type simNode struct {
 	*simulation
 	number, lives int
-	// old: the node stops when its lease is late, and takes shards without revoking leases.
+	// old means that the node stops when its lease is late, and takes shards without revoking
+	// leases.
 	old  bool
 	dead bool
 	// The times until which faults last.
@@ -185,8 +186,8 @@ func (p *simNode) reaches(i int) bool {
 	return i == p.number || !p.nodes[i].dead && (!p.blind[i] || !p.now.Before(p.blindTo))
 }
 
-// doubts reports whether the lease of an owner is examined. A pause is always noticed, which is
-// the worst case, and so is the loss of the store.
+// doubts reports whether the lease of an owner is examined. A pause is always noticed, which is the
+// worst case. The loss of the store is always noticed too.
 func (p *simNode) doubts(o Owner) bool {
 	other := p.nodes[o.Node[0]-'0']
 	return o != p.self && (o != other.self || !p.reaches(other.number) || p.now.Before(other.pausedTo) || p.now.Before(other.cutTo))
@@ -236,8 +237,8 @@ func (p *simNode) writeLeases() {
 	}
 }
 
-// checkRevocation checks that a living node loses its lease neither to an outage of all nodes, nor
-// to a second misleading refusal.
+// checkRevocation checks that a live node does not lose its lease because of an outage of all
+// nodes, or because of a second misleading refusal.
 func (p *simNode) checkRevocation(victim *simNode, o Owner, onRefusal bool) {
 	switch {
 	case victim.dead || victim.self != o:

@@ -17,11 +17,11 @@ func (o Owner) Record() *recordpb.Owner {
 // Nobody is the owner of a shard that is free.
 var Nobody Owner
 
-// Row has the owner of a shard and the one that gets it next.
+// Row has the current owner and the next owner of a shard.
 type Row struct {
 	Owner, Next Owner
-	// Lent: the owner received the shard because it had room for its work. The proposed owner does
-	// not request it.
+	// Lent means that the owner received the shard because it had capacity for the shard's work.
+	// The proposed owner does not request a lent shard.
 	Lent bool
 }
 
@@ -34,8 +34,9 @@ type view struct {
 	Proposed []string
 	// Ended reports whether an incarnation has certainly ended.
 	Ended func(Owner) bool
-	// Heirs are the living owners by name. The first node that finds an owner ended assigns its
-	// shards to them, so that the survivors need not write the table one after the other.
+	// Heirs has the live owners by name. The first node that finds that an owner has ended assigns
+	// that owner's shards to the heirs, so that the survivors need not write the table one after
+	// another.
 	Heirs map[string]Owner
 	// Reachable reports whether an owner can be asked to release a shard. Two nodes that cannot
 	// reach each other leave each other's shards alone.
@@ -48,7 +49,7 @@ type view struct {
 }
 
 // heirs returns the owners in a table that are alive. Other members may not have written their
-// lease yet, and would be taken for ended.
+// lease yet, and would be mistaken for ended.
 func heirs(t Table, alive func(Owner) bool) map[string]Owner {
 	found := map[string]Owner{}
 	for _, row := range t {
@@ -76,7 +77,7 @@ const (
 type heldShards struct {
 	self   Owner
 	states []shardState
-	// ordered is the number of the last Orders for each shard, orders the last number.
+	// ordered has the number of the last Orders for each shard, and orders is the last number used.
 	ordered []uint64
 	orders  uint64
 }
@@ -90,8 +91,9 @@ func newHeldShards(self Owner, shards int) *heldShards {
 type Orders struct {
 	// Number grows with each order.
 	Number uint64
-	// Begin: start to work on these shards. Finish: let their work end, then call Finished. Stop:
-	// stop at once, another node has them.
+	// Begin has the shards to start working on. Finish has the shards whose work must be allowed to
+	// end, followed by a call of Finished. Stop has the shards to stop immediately, because another
+	// node has them.
 	Begin, Finish, Stop []int
 	// Complete: the node has all its shards, or has waited long enough.
 	Complete bool
@@ -136,7 +138,7 @@ func (h *heldShards) finished(shard int, number uint64) {
 func (h *heldShards) isActive(shard int) bool { return h.states[shard] != idle }
 
 // plan returns the table with the changes that this node wants. They take effect only if the store
-// accepts them in place of the version of t.
+// accepts a write that is conditional on the version of t.
 func (h *heldShards) plan(t Table, v *view) (plan Table, changed bool) {
 	plan = slices.Clone(t)
 	for n := range plan {

@@ -10,8 +10,8 @@ import (
 )
 
 // view returns the current input for Plan. It examines the leases of owners that are not alive
-// according to gossip. If there are any (doubts), the view must be renewed soon, even without
-// changes.
+// according to gossip. If there are such owners, doubts is true, and the view must be refreshed
+// soon even if nothing changes.
 func (k *Keeper) view(ctx context.Context, t *placement.Topology) (v *view, doubts bool) {
 	self := t.Member(k.cfg.Self.Node)
 	retains := self != nil && t.Retains(self)
@@ -53,7 +53,7 @@ func isAlive(t *placement.Topology, o Owner) bool {
 	return serves(t, o) && t.Member(o.Node).State != placement.Suspect
 }
 
-// resolve reports for each doubted owner whether it has ended.
+// resolve reports for each suspected owner whether it has ended.
 func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, doubted []Owner) []bool {
 	ended := make([]bool, len(doubted))
 	var all sync.WaitGroup
@@ -66,8 +66,8 @@ func (k *Keeper) resolve(ctx context.Context, t *placement.Topology, doubted []O
 	return ended
 }
 
-// hint notifies the members that a change of the table concerns: the owners of shards that this
-// node requests, and the new owners of shards that it has released or assigned.
+// hint notifies the members that a change of the table affects: the owners of shards that this node
+// requests, and the new owners of shards that it has released or assigned.
 func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, v *view) {
 	concerned := map[string]bool{}
 	for n, row := range k.table {
@@ -86,8 +86,8 @@ func (k *Keeper) hint(ctx context.Context, t *placement.Topology, before Table, 
 	}
 }
 
-// hintAttempts is how often a hint is sent. An idle member that gets none reads the table only
-// after idleReadInterval.
+// hintAttempts is how many times a hint is sent. An idle member that gets no hint reads the table
+// only after idleReadInterval.
 const hintAttempts = 4
 
 func (k *Keeper) sendHint(ctx context.Context, member placement.Member) {

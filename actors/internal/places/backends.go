@@ -31,13 +31,13 @@ func locationOf(spec *request.Spec, url string) backend.Location {
 }
 
 // Backend returns the backend for a URL of a transfer. Call Guard.Check before changing anything
-// through it; the results of Of and UploadsOf do that themselves.
+// through the backend; the results of Of and UploadsOf call it themselves.
 func (s Stores) Backend(spec *request.Spec, url string) (backend.Backend, error) {
 	return s.forTransfer(spec).resolve(locationOf(spec, url))
 }
 
-// Of returns the store for a URL of a transfer, nil if there is none. For S3 it is the server
-// where the transfer was created, whatever the current settings say.
+// Of returns the store for a URL of a transfer, nil if there is none. For S3 the store uses the
+// server where the transfer was created, regardless of the current settings.
 func (s Stores) Of(spec *request.Spec, url string) storage.ObjectStore {
 	return s.forTransfer(spec).partsAt(locationOf(spec, url))
 }
@@ -81,8 +81,8 @@ func (s Stores) partsAt(at backend.Location) storage.ObjectStore {
 	return s.Guard.Objects(w.Parts())
 }
 
-// Source returns a backend that reads any URL of a transfer: its mirrors may have other schemes than
-// its source.
+// Source returns a backend that reads any URL of a transfer, since mirrors may have different
+// schemes than the source.
 func (s Stores) Source(spec *request.Spec) backend.Backend { return s.router(spec) }
 
 // UploadsOf returns the writer that sends an upload.
@@ -174,7 +174,8 @@ func (r router) Send(ctx context.Context, u *upload.Upload, from int64, p upload
 	return w.Send(ctx, u, from, p)
 }
 
-// Discard uses the backend that made the session, because the upload may have another URL by now.
+// Discard uses the backend that created the session, because the upload's URL may have changed
+// since.
 func (r router) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
 	url := session
 	if !strings.Contains(session, "://") {

@@ -30,7 +30,7 @@ func OnBehalfOf(ctx context.Context, spec *request.Spec) context.Context {
 	return context.WithValue(ctx, behalfKey{}, spec)
 }
 
-// workOf returns the spec under which commands are assigned to a transfer: a large file of a sync
+// workOf returns the spec that determines which command works on a transfer. A large file of a sync
 // belongs to the command that runs the sync.
 func workOf(spec *request.Spec) *request.Spec {
 	name, ok := tree.SyncOfTransfer(spec.ID)

@@ -19,7 +19,7 @@ type Stores struct {
 	// Callers replace Backends on a node that commands share; nil on a service.
 	Callers Callers
 	// Scoped returns the backends for the transfers of a namespace, in place of Backends; it may be
-	// nil. Spool is the URL of the folder that transfers reach through Backends nevertheless.
+	// nil. Spool is the URL of a folder that transfers always reach through Backends.
 	Scoped func(ns string) *backend.Resolver
 	Spool  string
 	// unscoped are the Backends that Scoped has replaced.
@@ -83,15 +83,15 @@ func (s Stores) SiteOf(spec *request.Spec) string {
 	return ""
 }
 
-// IsOtherServer reports whether the settings name another server than the one where a transfer was
-// begun. Without a server in the settings it is false.
+// IsOtherServer reports whether the settings name a different server than the one where a transfer
+// began. It returns false if the settings name no server.
 func IsOtherServer(begun, wanted string) bool {
 	endpoint, _, _ := strings.Cut(wanted, "?")
 	return begun != "" && endpoint != "" && !strings.HasPrefix(begun, endpoint+"?")
 }
 
-// IsFree reports whether the error of a Stat means that there may be no object. If the store does
-// not say, it will refuse to replace one.
+// IsFree reports whether an error from Stat means that there may be no object. A store that does
+// not reveal whether the object exists will refuse to replace it.
 func IsFree(err error) bool {
 	return storage.KindOf(err) == storage.ErrNotFound || errors.Is(err, storage.ErrNotPermitted)
 }

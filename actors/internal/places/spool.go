@@ -25,17 +25,17 @@ type Spool struct {
 	// Folder is the URL of the folder for spooled content, with a slash at its end; "" if this
 	// node stores none.
 	Folder string
-	// Find returns a transfer that exists.
+	// Find returns an existing transfer.
 	Find func(ctx context.Context, id string) (*record.Snapshot, error)
 	// DropTimeout is the timeout for removing incomplete content.
 	DropTimeout time.Duration
 	Logger      *slog.Logger
 }
 
-// Keep stores content for an upload under a random name in the namespace of ctx, and returns its URL and its length in
-// bytes. A transfer that has it as a spooled source removes it when it has completed or was
-// canceled, or when it is deleted. Keep fails with field.unsupported if this node has no spool
-// folder, with net.reset if r fails, and with errors of the store.
+// Keep stores content for an upload under a random name in the namespace of ctx, and returns its
+// URL and its length in bytes. A transfer that has the content as a spooled source removes it when
+// the transfer completes, is canceled, or is deleted. Keep fails with field.unsupported if this
+// node has no spool folder, with net.reset if r fails, and with errors of the store.
 func (s *Spool) Keep(ctx context.Context, r io.Reader) (url string, size int64, err error) {
 	folder := s.Folder
 	store := s.Stores.For(ctx).At(folder)

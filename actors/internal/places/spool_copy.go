@@ -23,8 +23,8 @@ func (s *Spool) URLFor(t *transfer.State) string {
 	return locator.BelowURL(s.Folder, namespace.Qualify(namespace.Of(t.Spec.ID), "copy-"+t.Nonce))
 }
 
-// Copy is the spooled source of a copy between two servers. Name and token follow from the transfer,
-// so that every owner finds what another has left.
+// Copy is the spooled source of a copy between two servers. Its name and token are derived from the
+// transfer, so that every owner finds the data that a previous owner left.
 type Copy struct {
 	spool      *Spool
 	store      storage.ObjectStore

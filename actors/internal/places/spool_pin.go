@@ -126,7 +126,7 @@ func openFirstByte(ctx context.Context, store storage.ObjectStore, name string) 
 	return store.Open(ctx, name, 0)
 }
 
-// checkContent compares the size of the content with the declared size, and with what fits into a
+// checkContent compares the size of the content with the declared size, and with the capacity of a
 // record.
 func checkContent(spec *request.Spec) *errcode.Error {
 	size := spec.ContentSize()
@@ -142,7 +142,8 @@ func checkContent(spec *request.Spec) *errcode.Error {
 	return record.CheckSize(spec)
 }
 
-// checkSpooled refuses a spooled source outside the spool folder: it is removed with the transfer.
+// checkSpooled refuses a spooled source outside the spool folder, because a spooled source is
+// removed with its transfer.
 func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 	if !spec.Outgoing.Spooled || s.Owns(spec) {
 		return nil
@@ -153,12 +154,12 @@ func (s *Spool) checkSpooled(spec *request.Spec) *errcode.Error {
 	}
 }
 
-// unclaimedTimeout is how long spooled content is kept for a transfer that uses it. Later it may
-// be deleted at any time.
+// unclaimedTimeout is how long spooled content is kept until a transfer claims it. After that, it
+// may be deleted at any time.
 const unclaimedTimeout = 12 * time.Hour
 
-// checkAge refuses a new transfer of content that was spooled too long ago. The name of the
-// content has the time.
+// checkAge refuses a new transfer of content that was spooled too long ago. The name of the content
+// contains the time of spooling.
 func checkAge(spec *request.Spec, now time.Time) *errcode.Error {
 	id, err := ulid.Parse(namespace.Plain(record.IDOfKey(spec.Source)))
 	if !spec.Outgoing.Spooled || err != nil || now.Sub(id.Timestamp()) < unclaimedTimeout {

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestSpooledContentExpires creates a transfer of content that was spooled long ago: it may be in
-// deletion.
+// TestSpooledContentExpires creates a transfer of content that was spooled so long ago that its
+// deletion may be in progress.
 func TestSpooledContentExpires(t *testing.T) {
 	now := time.Now()
 	name := func(age time.Duration) string {

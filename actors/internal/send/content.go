@@ -46,8 +46,9 @@ type segment struct {
 
 // Source is one version of a file that is sent: a [Pinned] or a [Remote].
 type Source interface {
-	// OpenRange returns length bytes from offset on. The reader fails with an *errcode.Error, and
-	// withholds its last bytes if the file has changed, so that no server completes the upload.
+	// OpenRange returns length bytes from offset on. The reader's errors are of type
+	// *errcode.Error. If the file has changed, the reader withholds its last bytes, so that no
+	// server completes the upload.
 	OpenRange(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 	// Lost returns why the version cannot be read any more, nil if it can.
 	Lost() *errcode.Error
@@ -78,8 +79,8 @@ func NewContent(run *fetch.Run, segments []request.Segment, sourceOf func(reques
 // Size returns the length of the content in bytes.
 func (c *Content) Size() int64 { return c.size }
 
-// mode returns the permissions of the file that is the whole content, 0 if there is none or it was
-// not opened yet.
+// mode returns the file's permissions if the content is a single file. It returns 0 otherwise, or
+// if the file was not opened yet.
 func (c *Content) mode() fs.FileMode {
 	if len(c.segments) == 1 {
 		if stored, ok := c.segments[0].source.(*Pinned); ok {
@@ -111,7 +112,7 @@ func (c *Content) Open(ctx context.Context, offset, length int64) (io.ReadCloser
 	return &reader{raw: raw, cancel: cancel, content: c, at: offset}, nil
 }
 
-// openQuietly is Open for bytes that are not sent.
+// openQuietly is like Open, for bytes that are not sent.
 func (c *Content) openQuietly(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	raw, err := c.open(ctx, offset, length)
 	if err != nil {

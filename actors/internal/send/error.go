@@ -6,7 +6,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// asError returns a read error as one with a code.
+// asError converts a read error to an error with a code.
 func asError(err error) *errcode.Error {
 	var e *errcode.Error
 	if errors.As(err, &e) {

@@ -25,7 +25,7 @@ type Pinned struct {
 	Pin   request.Pin
 	// Growing accepts a file that was appended to. Only the recorded size is read.
 	Growing bool
-	// What names the content in errors: "the source".
+	// What names the content in error messages, for example "the source".
 	What string
 	// StoreError converts an error of the store.
 	StoreError func(error) *errcode.Error
@@ -97,8 +97,8 @@ func (r *pinnedRange) Read(p []byte) (int, error) {
 	return n, r.source.StoreError(err)
 }
 
-// check fails if a body from Open is a file that was written to since. An object of S3 cannot change
-// while it is read, and a file that was renamed or removed still has its content.
+// check fails if a body from Open is a file that was modified after it was opened. An S3 object
+// cannot change while it is read, and a file that was renamed or removed still has its content.
 func (p *Pinned) check(body io.Reader) *errcode.Error {
 	file, ok := body.(fs.File)
 	if !ok {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// minBeforeReopen is how many bytes a connection must have delivered to be reopened at once when
-	// it breaks. The request to the destination then continues.
+	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
+	// immediately. The request to the destination then continues.
 	minBeforeReopen = 64 << 10
 	// minRechecked is the smallest file whose version is requested again after it was read over HTTP.
 	minRechecked = 256 << 10
@@ -23,7 +23,7 @@ const (
 // Remote reads one version of a file on a server. It is safe for concurrent use.
 type Remote struct {
 	Backend backend.Backend
-	// Request has the URL, the credentials, and size and validator of the version.
+	// Request has the URL, the credentials, and the size and validator of the version.
 	Request backend.Request
 	// Run may have kept a response with the whole file.
 	Run *fetch.Run
@@ -33,7 +33,7 @@ type Remote struct {
 	lost, failure atomic.Pointer[errcode.Error]
 }
 
-// SourceError returns an error of the source of a copy, which says that it is not one of the
+// SourceError wraps an error of a copy's source so that it cannot be mistaken for an error of the
 // destination.
 func SourceError(err error) *errcode.Error {
 	e := *backend.AsError(err)
@@ -44,7 +44,7 @@ func SourceError(err error) *errcode.Error {
 // Lost implements [Source].
 func (s *Remote) Lost() *errcode.Error { return s.lost.Load() }
 
-// fail records an error of the server, unless nobody waits for the bytes any more.
+// fail records an error of the server, unless the bytes are no longer needed.
 func (s *Remote) fail(ctx context.Context, err error) *errcode.Error {
 	e := SourceError(err)
 	switch {
@@ -96,8 +96,8 @@ func (s *Remote) open(ctx context.Context, offset, length int64) (*backend.Respo
 }
 
 // recheck fails if the file was rewritten while the range up to end was read. SFTP and FTP backends
-// check that themselves at the end of a file, and HTTP servers at the start of each response. A server
-// that refuses the request, as for a link that works once, says nothing against the bytes.
+// check that themselves at the end of a file, and HTTP servers at the start of each response. A
+// refusal of the request, as for a single-use link, does not invalidate the bytes.
 func (s *Remote) recheck(ctx context.Context, end int64) error {
 	last, length := end == s.Request.Size, int64(1)
 	if locator.SchemeOf(s.Request.URL).ReadsUnchecked() || s.Request.Validator.FromFileServer() {
@@ -112,7 +112,8 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 		_ = resp.Body.Close()
 		return nil
 	}
-	// With the same date, another tag is only that of another server behind the same name.
+	// If the date is the same, a different ETag only indicates a different server behind the same
+	// name.
 	if code := backend.AsError(err).Code; code == errcode.SourceChanged || code == errcode.OtherCopy && s.Request.Validator.LastModified == "" {
 		return err
 	}

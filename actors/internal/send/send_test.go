@@ -152,8 +152,8 @@ func TestSendsAll(t *testing.T) {
 	}
 }
 
-// TestGoesOn interrupts an upload at many places and continues it from what was reported: what the
-// server has beyond that is read again for its checksum, not sent.
+// TestGoesOn interrupts an upload at many points and resumes it from the reported progress. Bytes
+// that the server has beyond that point are read again for their checksum, but not sent.
 func TestGoesOn(t *testing.T) {
 	for _, cut := range []int64{1, chunk - 1, 2 << 20, 100_000} {
 		r := newRig(t, remote.ProtocolRange)
@@ -396,7 +396,8 @@ func (w longRefs) Send(ctx context.Context, u *upload.Upload, from int64, p uplo
 	return w.UploadServer.Send(ctx, u, from, p)
 }
 
-// TestLongNames: names that do not fit into a record are left out, and the upload continues.
+// TestLongNames checks that names that do not fit into a record are omitted, and that the upload
+// continues.
 func TestLongNames(t *testing.T) {
 	r := newRig(t, remote.ProtocolS3)
 	parts := 0

@@ -21,19 +21,20 @@ import (
 	"godwit/transfer/remote"
 )
 
-// maxRefs is the limit for the length of all names that the server gives to parts of an upload, in
-// bytes, because the transfer's record has them.
+// maxRefs limits the total length in bytes of the names that the server gives to the parts of an
+// upload, because the transfer's record stores them.
 const maxRefs = 1 << 20
 
-// Sender makes the requests of one run of an upload. Each method returns the event that answers
-// its effect, or nil if the run has ended or was told to finish.
+// Sender makes the requests of one run of an upload. Each method returns the event that results
+// from its effect, or nil if the run has ended or was told to finish.
 type Sender struct {
 	uploader backend.StreamWriter
 	run      *fetch.Run
 	content  *Content
 	upload   upload.Upload
 	report   func(transfer.Event)
-	// expected is the CRC of the content, if it is known; mismatch is the error for another one.
+	// expected is the CRC of the content, if it is known; mismatch is the error for a different
+	// CRC.
 	expected content.Checksum
 	mismatch atomic.Pointer[errcode.Error]
 
@@ -146,8 +147,8 @@ func (l limiter) Write(p []byte) (int, error) {
 	return len(p), l.run.Sent(len(p))
 }
 
-// Expect makes the upload fail unless its bytes have a CRC-64/NVME. Where they are sent in order, the
-// last ones are withheld, so that the server completes nothing.
+// Expect makes the upload fail unless its bytes have the given CRC-64/NVME. If the bytes are sent
+// in order, a mismatch withholds the last bytes, so that the server does not complete the upload.
 func (s *Sender) Expect(sum content.Checksum) {
 	s.expected = sum
 	if s.session.PartSize > 0 {
@@ -233,7 +234,7 @@ func (s *Sender) partSent(ctx context.Context, p remote.SessionPart) {
 	s.report(transfer.PartSent{Part: p})
 }
 
-// withPart returns parts with one more, sorted by number.
+// withPart returns parts with p added, sorted by number.
 func withPart(parts []remote.SessionPart, p remote.SessionPart) []remote.SessionPart {
 	out := make([]remote.SessionPart, 0, len(parts)+1)
 	for len(parts) > 0 && parts[0].Number < p.Number {

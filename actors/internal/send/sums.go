@@ -44,7 +44,7 @@ func (s *sums) add(p piece) {
 	}
 }
 
-// join merges every two adjacent pieces.
+// join merges adjacent pieces in pairs.
 func (s *sums) join() {
 	out := s.pieces[:0]
 	for i := 0; i < len(s.pieces); i++ {

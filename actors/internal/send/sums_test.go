@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 )
 
-// TestSums adds pieces in any order, also twice and overlapping, and covers ranges: the result is
-// the range, in order, with the right checksums.
+// TestSums adds pieces in any order, including duplicates and overlaps, and calls cover. The result
+// must span the range, in order, with the right checksums.
 func TestSums(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		content := rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "content")

@@ -26,7 +26,7 @@ import (
 const (
 	// batchTick is how often a working batch checks its links and reports to admission.
 	batchTick = time.Second
-	// batchCheckpoint is the shortest time between two records of progress.
+	// batchCheckpoint is the shortest time between two writes of progress to the record.
 	batchCheckpoint = 10 * time.Second
 	// A batch that has received no request for orphanAfter asks its sync whether it is still needed.
 	// A batch without work then asks every orphanRecheck.
@@ -34,8 +34,8 @@ const (
 	orphanRecheck = time.Hour
 )
 
-// batchLogic carries out one page of a run of a sync. Requests and results only change its state;
-// advance then starts or stops the work that the state calls for.
+// batchLogic executes one page of a sync run. Requests and results only change its state; advance
+// then starts or stops the work that the state calls for.
 //
 // A batch of small files costs four writes: its record, the result page, its end and its deletion.
 // The sync polls the batch, so a lost message costs only time.
@@ -49,14 +49,14 @@ type batchState struct {
 	// body is nil if the batch does not exist.
 	body *recordpb.Batch
 	spec *tree.Spec
-	// entries are nil until the plan is read. finished are those that this batch has carried out,
-	// and recorded is how many of them the record has.
+	// entries is nil until the plan is read. finished has the entries that this batch has executed,
+	// and recorded is how many of them are in the record.
 	entries, finished []tree.Entry
 	recorded          int
 	counts            tree.Counts
 	// resumed: earlier work may have been interrupted.
 	resumed bool
-	// held: an earlier process has left the batch, and no command has resumed it.
+	// held means that an earlier process left the batch unfinished, and no command has resumed it.
 	held bool
 	// parked: the transfers of a paused batch are paused too.
 	parked bool
@@ -71,7 +71,8 @@ type batchState struct {
 	// large has the pending entries that need a transfer, by index.
 	large map[int]*largeFile
 
-	// problem concerns the whole run. The batch tries again at notBefore, unless it has given up.
+	// problem is an error that affects the whole run. The batch retries at notBefore, unless it has
+	// given up.
 	problem   *errcode.Error
 	failures  int
 	notBefore time.Time
@@ -80,10 +81,10 @@ type batchState struct {
 	restriction string
 
 	timer *time.Timer
-	// asked is the time of the last request, saved that of the last write.
+	// asked is the time of the last request, and saved is the time of the last write.
 	asked, saved time.Time
-	// checking: the sync is being asked whether it needs the batch. needed: it did, and has been
-	// silent since.
+	// checking means that the sync is being asked whether it needs the batch. needed means that the
+	// sync confirmed this, and has sent nothing since.
 	checking, needed bool
 }
 
@@ -128,7 +129,7 @@ func (l *batchLogic) reset(ctx actor.Context) {
 	l.batchState = batchState{large: map[int]*largeFile{}, asked: time.Now(), saved: time.Now()}
 }
 
-// open takes the batch from a record body.
+// open initializes the batch from a record body.
 func (l *batchLogic) open(b *recordpb.Batch) (err error) {
 	if l.spec, err = record.OpenSync(b.GetSealed(), l.At.Key(), l.cfg.Records.Sealer); err != nil {
 		return err
@@ -190,7 +191,8 @@ func (l *batchLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *ac
 	if err := l.change(r); err != nil {
 		return err
 	}
-	// The status is taken now, so that it shows no end whose write is queued behind the response.
+	// Capture the status now, so that it does not show an end whose write is queued behind the
+	// response.
 	status := l.status()
 	l.answer(to, func() proto.Message { return status })
 	if r.Op != message.OpGet {
@@ -358,7 +360,7 @@ func (l *batchLogic) stopWork(ctx actor.Context) bool {
 	return stopped
 }
 
-// remaining returns the number of entries that the batch has yet to carry out.
+// remaining returns the number of entries that the batch has yet to execute.
 func (l *batchLogic) remaining() int64 {
 	if l.body.GetDeletes() {
 		return l.counts.Deletable.Files
@@ -400,7 +402,8 @@ func (l *batchLogic) syncAddress() record.Address {
 	return record.Address{Kind: record.KindSync, ID: l.body.GetSync()}
 }
 
-// announce notifies the sync of the end, which saves the time until its next poll.
+// announce notifies the sync that the batch has ended, so that the sync need not wait for its next
+// poll.
 func (l *batchLogic) announce() {
 	to, call := l.syncAddress(), &clusterpb.GetCall{Id: l.At.ID}
 	c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), AskTimeout)

@@ -24,11 +24,12 @@ type largeFile struct {
 	id string
 	// recorded: the record names the transfer, which may therefore be created.
 	recorded bool
-	// begun: this batch may have started the transfer, so a completed transfer is its own.
+	// begun means that this batch may have started the transfer, so a completed transfer belongs to
+	// this batch.
 	begun bool
 	// stop is nil unless a goroutine follows the transfer.
 	stop context.CancelFunc
-	// done is the number of bytes copied, and reason why the transfer waits.
+	// done is the number of bytes copied, and reason is why the transfer waits.
 	done   int64
 	reason string
 }
@@ -41,7 +42,8 @@ type (
 		done   int64
 		reason string
 	}
-	// largeEnded has an entry that is still pending if the work was stopped or there is an error.
+	// largeEnded reports the end of the work on a large file. Its entry is still pending if the
+	// work was stopped or there is an error.
 	largeEnded struct {
 		entryDone
 		err       *errcode.Error
@@ -130,7 +132,7 @@ type largeCopy struct {
 	exhausted bool
 }
 
-// run settles the entry, or returns a problem of the whole run.
+// run settles the entry, or returns an error that affects the whole run.
 func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 	spec, invalid := c.spec.File(c.id, &c.entry)
 	if invalid != nil {
@@ -181,8 +183,9 @@ func concernsRun(err *errcode.Error) bool {
 	return mirror.StopsRun(err) && !err.Code.Retryable()
 }
 
-// copiedVersion returns the version of the source that a transfer has copied. That is the listed
-// version unless the transfer proves a change: some servers format versions differently in listings.
+// copiedVersion returns the version of the source that a transfer has copied. It returns the listed
+// version unless the transfer proves a change, because some servers format versions differently in
+// listings.
 func copiedVersion(listed tree.Version, end *transfer.State) *tree.Version {
 	copied := tree.Version{Size: end.Done(), ETag: end.Gen.Validator.ETag, Precision: time.Second}
 	copied.ModTime, _ = time.Parse(time.RFC1123, end.Gen.Validator.LastModified) // zero if unknown
@@ -217,7 +220,8 @@ func (c *largeCopy) transfer(ctx context.Context, spec *request.Spec) (*transfer
 	return last, err
 }
 
-// waitReason returns why a transfer makes no progress, "" if it does or only waits for a slot.
+// waitReason returns why a transfer makes no progress, or "" if it makes progress or only waits for
+// a slot.
 func waitReason(s *transfer.State) string {
 	switch {
 	case s.Phase != transfer.PhasePaused && s.Phase != transfer.PhaseQueued:

@@ -15,7 +15,7 @@ type runLimit struct {
 	template *request.Spec
 	now      func() time.Time
 	limiter  *rate.Limiter
-	// review spaces the lookups in the schedule.
+	// review limits how often the schedule is consulted.
 	review rate.Sometimes
 }
 

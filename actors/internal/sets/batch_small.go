@@ -22,30 +22,32 @@ import (
 const (
 	// maxBatchConnections bounds the connections of one batch, whatever admission allows.
 	maxBatchConnections = 256
-	// maxProblemWait is the longest wait after a problem of the whole run, unless the server has
-	// requested more; maxHostBusy is the limit for such a request.
+	// maxProblemWait is the longest wait after an error that affects the whole run, unless the
+	// server requests a longer wait. maxHostBusy limits such a request.
 	maxProblemWait = 30 * time.Second
 	maxHostBusy    = 5 * time.Minute
 	// minRateBurst is the smallest number of bytes that a rate limit lets pass at once.
 	minRateBurst = 4 << 10
 )
 
-// smallFiles is one attempt at the entries that need no transfer. It takes one slot of the node, and
-// as many connections as admission grants.
+// smallFiles is one attempt to copy the entries that need no transfer. It uses one slot of the
+// node, and as many connections as admission grants.
 type smallFiles struct {
 	// stop is nil until the slot is granted.
 	stop  context.CancelFunc
 	began time.Time
 	// connections has an element for each connection that may be opened now; allowed also counts
-	// those that are open.
+	// the open connections.
 	connections chan struct{}
 	allowed     int
-	// change is the last limit that is not applied yet. reducing: a goroutine collects connections.
+	// change is the latest limit that is not applied yet. reducing means that a goroutine is
+	// collecting connections.
 	change   *admission.ConnectionsChanged
 	reducing bool
-	// surrendered passes a connection to that goroutine.
+	// surrendered passes a connection to the goroutine that collects connections.
 	surrendered chan struct{}
-	// moved counts the bytes that were read, settled those of finished entries, and done the entries.
+	// moved counts the bytes that were read, settled counts the bytes of finished entries, and done
+	// counts the finished entries.
 	moved         atomic.Int64
 	settled, done int64
 }
@@ -70,7 +72,7 @@ type (
 
 func (s *smallFiles) running() bool { return s != nil && s.stop != nil }
 
-// inFlight returns the number of bytes that were read of pending entries.
+// inFlight returns the number of bytes read for pending entries.
 func (s *smallFiles) inFlight() int64 {
 	if s == nil {
 		return 0
@@ -88,7 +90,7 @@ func (s *smallFiles) connect(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// disconnect frees a connection. A lower limit takes precedence over the files that wait.
+// disconnect frees a connection. A lowered limit takes precedence over waiting files.
 func (s *smallFiles) disconnect() {
 	select {
 	case s.surrendered <- struct{}{}:
@@ -204,7 +206,7 @@ func (l *batchLogic) reportProgress(ctx actor.Context) {
 	ctx.Send(l.cfg.Batches.Admission, p)
 }
 
-// mirrorOpener returns a function that goroutines call to reach the two ends.
+// mirrorOpener returns a function that goroutines call to reach the source and the destination.
 func (l *batchLogic) mirrorOpener() func() (*mirror.Mirror, error) {
 	spec, stores := l.spec, l.cfg.Stores
 	rules := spec.Rules(l.body.GetRun(), record.FromTimestamp(l.body.GetStarted()))
@@ -230,7 +232,8 @@ func (l *batchLogic) pendingSmall() (entries []tree.Entry, indexes []int) {
 	return entries, indexes
 }
 
-// discarder returns a function that removes what interrupted attempts have left at the destination.
+// discarder returns a function that removes the leftovers of interrupted attempts from the
+// destination.
 func (l *batchLogic) discarder() func(context.Context) {
 	entries, _ := l.pendingSmall()
 	if !l.resumed || len(entries) == 0 || l.body.GetDeletes() {

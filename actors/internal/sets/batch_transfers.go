@@ -22,7 +22,7 @@ import (
 // commandTimeout bounds the attempts to pause or remove one transfer.
 const commandTimeout = 30 * time.Second
 
-// Batches has what the batches of a node share.
+// Batches has the dependencies that the batches of a node share.
 type Batches struct {
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
@@ -42,9 +42,10 @@ type TrafficMeter interface {
 	HostFailed(host string, wait time.Duration)
 }
 
-// Transfers reaches the transfers of large files on all nodes.
+// Transfers gives access to the transfers of large files on all nodes.
 type Transfers interface {
-	// Put creates and starts a transfer. An existing download that does not run takes the new spec.
+	// Put creates and starts a transfer. An existing download that is not running gets the new
+	// spec.
 	Put(ctx context.Context, spec request.Spec) (snap *record.Snapshot, created bool, err error)
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
@@ -56,8 +57,8 @@ type Transfers interface {
 
 func hasCode(err error, code errcode.Code) bool { return errors.Is(err, &errcode.Error{Code: code}) }
 
-// startTransfer creates a transfer, or resumes the one with its id. Unless begun is set, an ended
-// transfer is from an earlier batch and proves nothing about the destination.
+// startTransfer creates a transfer, or resumes the existing transfer with the same id. Unless begun
+// is set, an ended transfer is from an earlier batch and proves nothing about the destination.
 func (b *Batches) startTransfer(ctx context.Context, spec *request.Spec, begun bool) error {
 	snap, created, err := b.Transfers.Put(ctx, *spec)
 	if created {
@@ -85,7 +86,8 @@ func (b *Batches) startTransfer(ctx context.Context, spec *request.Spec, begun b
 	return err
 }
 
-// sourceChanged reports whether an upload has failed because it is bound to another version.
+// sourceChanged reports whether an upload has failed because it is bound to a different version of
+// the source.
 func sourceChanged(err *errcode.Error) bool {
 	return err != nil && (err.Code == errcode.SourceChanged || err.Code == errcode.SourceMissing)
 }
@@ -140,8 +142,8 @@ func (b *Batches) removeTransfer(ctx context.Context, id string, keepPartial boo
 	return err
 }
 
-// forEach calls do for transfers in parallel, and retries after transient errors. A transfer that does
-// not exist is no error.
+// forEach calls do for transfers in parallel, and retries after transient errors. A missing
+// transfer is not an error.
 func (b *Batches) forEach(ctx context.Context, ids []string, op string, do func(context.Context, string) error) {
 	var all errgroup.Group
 	all.SetLimit(parallelRequests)

@@ -26,7 +26,7 @@ const MemberCheckInterval = 20 * time.Second
 // maxWaitingShown is the limit for members in WaitingOn.
 const maxWaitingShown = 100
 
-// completionLogic runs one completion group: it turns messages into events, and carries out the
+// completionLogic runs one completion group: it turns messages into events, and executes the
 // effects of package completion.
 type completionLogic struct {
 	*entity
@@ -49,7 +49,7 @@ type (
 	membersFound struct {
 		ended map[string]transfer.Phase
 		gone  []string
-		// retried are members that had failed and run again.
+		// retried has the members that failed and are running again.
 		retried []string
 		// incomplete: some shards were moving between nodes, or some records could not be read.
 		incomplete bool
@@ -93,7 +93,8 @@ func (l *completionLogic) encode() (proto.Message, error) {
 	return l.body, record.EncodeCompletion(l.body, &l.state, l.cfg.Records.Sealer)
 }
 
-// idle: a group that has not ended stays, to get reports of its members.
+// idle reports whether the actor may stop. The actor of a group that has not ended keeps running to
+// receive reports from the members.
 func (l *completionLogic) idle() (bool, time.Time) {
 	if !l.exists || !l.state.Phase.Ended() {
 		return !l.exists, time.Time{}
@@ -176,8 +177,8 @@ func (l *completionLogic) onRequest(_ actor.Context, r *message.EntityRequest, t
 	return nil
 }
 
-// answerPhase answers with the phase, and with the given transfer if it is a member. It is called
-// for every member, so other members are left out.
+// answerPhase responds with the phase, and with the given transfer if it is a member. It is called
+// for every member, so it omits the other members.
 func (l *completionLogic) answerPhase(r *message.EntityRequest, to *actor.PID) *errcode.Error {
 	var c clusterpb.MemberCall
 	if err := decode(r, &c); err != nil {
@@ -260,7 +261,7 @@ func (l *completionLogic) onMemberReport(r *message.EntityRequest, to *actor.PID
 	return nil
 }
 
-// answerAfter applies an event, and answers when the result is recorded.
+// answerAfter applies an event, and responds when the result is recorded.
 func (l *completionLogic) answerAfter(to *actor.PID, ev completion.Event) *errcode.Error {
 	if err := l.apply(ev); err != nil {
 		return err

@@ -16,7 +16,8 @@ import (
 // Checks of a completion group's members.
 
 // checkMembers reads the phases of members that are not known to have ended, or may have been
-// retried. The nodes' answers are not reliable for ends: only the record counts.
+// retried. A node's response is not proof that a member has ended; only the record is
+// authoritative.
 func (l *completionLogic) checkMembers(ctx actor.Context) {
 	if l.checking || l.state.Phase != completion.PhaseEnabled && l.state.Phase != completion.PhaseOpen {
 		return

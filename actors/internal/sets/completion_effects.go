@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// execute carries out an effect of the group. Requests to others are repeated until they succeed,
-// also after a takeover.
+// execute executes an effect of the group. Requests to other actors are retried until they succeed,
+// even after a takeover.
 func (l *completionLogic) execute(ctx actor.Context, effect any) {
 	switch e := effect.(type) {
 	case completion.ReadMembers:
@@ -170,8 +170,8 @@ func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 	})
 }
 
-// adopt adds a failed transfer to another group and retries it. If an earlier owner of the group
-// has retried it already, that fails, which is ignored.
+// adopt adds a failed transfer to a different group and retries it. If an earlier owner of the
+// group has already retried the transfer, the retry fails, and the error is ignored.
 func (c *Config) adopt(ctx context.Context, completionID, id string) *errcode.Error {
 	if err := c.command(ctx, id, transfer.Update{CompletionGroup: &completionID}); err != nil {
 		return err
@@ -185,7 +185,7 @@ func (l *completionLogic) show() proto.Message { return l.shown() }
 
 func (l *completionLogic) shown() *clusterpb.CompletionState {
 	body := &recordpb.CompletionGroup{}
-	// Secrets are left out.
+	// Secrets are omitted.
 	record.EncodePublicCompletion(body, &l.state)
 	out := &clusterpb.CompletionState{
 		Group: body, Etag: l.etag(), Total: int32(len(l.state.Members)),
@@ -195,7 +195,7 @@ func (l *completionLogic) shown() *clusterpb.CompletionState {
 	return out
 }
 
-// command sends a command to a transfer, and retries until it is carried out or refused.
+// command sends a command to a transfer, and retries until it is executed or refused.
 func (c *Config) command(ctx context.Context, id string, ev transfer.Event) *errcode.Error {
 	for {
 		_, err := c.Cluster.Request(ctx, &message.Command{ID: id, Event: ev})

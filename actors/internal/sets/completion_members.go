@@ -12,13 +12,14 @@ import (
 // pageMembers is how many members the record of an open group has before they move to a page.
 const pageMembers = 1000
 
-// joinedMembers has the members of an open group by where they are recorded.
+// joinedMembers has the members of an open group, organized by where they are recorded.
 type joinedMembers struct {
 	// pages are the names of the pages.
 	pages []string
 	// recent are members that are in no page, in the order of joining.
 	recent []string
-	// inMarkers: the record is of an older version and has no members; each has a marker.
+	// inMarkers means that the record is from an older version and lists no members; each member
+	// has a marker instead.
 	inMarkers bool
 }
 

@@ -21,7 +21,7 @@ import (
 
 // Config is the configuration that the groups and tasks of a node share.
 type Config struct {
-	// Self is this incarnation of the node; Alone: it has no cluster.
+	// Self is this incarnation of the node. Alone means that the node has no cluster.
 	Self    ownership.Owner
 	Alone   bool
 	Cluster Cluster
@@ -35,8 +35,8 @@ type Config struct {
 	Meter    Meter
 	Logger   *slog.Logger
 	Random   func() float64
-	// Reached is called with each step between the end of a group's last member and the delivery
-	// of its task, for tests.
+	// Reached is a test hook that is called at each step between the end of a group's last member
+	// and the delivery of its task.
 	Reached func(point string)
 	// OtherOwner returns the owner of a record that this node may not write, or ownership.Nobody.
 	OtherOwner func(ctx context.Context, written *recordpb.Envelope) ownership.Owner
@@ -49,9 +49,9 @@ type Config struct {
 	// Stores has the backends of syncs, and Pages their pages.
 	Stores places.Stores
 	Pages  pages.Objects
-	// Place returns the node that has an id, "" if none has, and the number of nodes that take work.
+	// Place returns the node that has an id, "" for none, and the number of nodes that accept work.
 	Place func(id string) (node string, nodes int)
-	// Batches has what only batches need.
+	// Batches has the dependencies that only batches need.
 	Batches   *Batches
 	SyncMeter SyncMeter
 }
@@ -82,9 +82,9 @@ type SyncMeter interface {
 // Start has the arguments for the actor of a group or task.
 type Start struct {
 	At record.Address
-	// Reports is the actor that gets its reports.
+	// Reports is the actor that gets the entity's reports.
 	Reports *actor.PID
-	// Expiry is until when it is kept after its end. It is shared with the shard.
+	// Expiry is the time until which the entity is kept after its end. It is shared with the shard.
 	Expiry *record.Expiry
 }
 
@@ -111,23 +111,23 @@ func New(cfg *Config, start Start) actor.Actor {
 
 // Reports of an entity. All go to Reports, except Listed, which goes to Lists.
 type (
-	// Owned reports that another owner has the record and has not ended. The entity reads the
-	// record again when it gets [Reread].
+	// Owned reports that the record belongs to another owner that has not ended. The entity reads
+	// the record again when it gets [Reread].
 	Owned struct {
 		At    record.Address
 		Owner ownership.Owner
 	}
 	// Reread makes an entity read its record again.
 	Reread struct{}
-	// Idle reports that there is nothing to do; LastSeen is the number of the last request that
-	// the entity has seen. Absent: it does not exist.
+	// Idle reports that the entity has nothing to do. LastSeen is the number of the last request
+	// that the entity has seen. Absent means that the entity does not exist.
 	Idle struct {
 		At       record.Address
 		LastSeen int
 		Absent   bool
-		// Until is when it has something to do, zero for never.
+		// Until is when the entity next has something to do, zero for never.
 		Until time.Time
-		// Version is that of its record.
+		// Version is the version of the entity's record.
 		Version storage.Version
 	}
 	// Lost reports that another owner has written the record.

@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// maxEvent is the largest event that is kept in memory, in bytes. A webhook gets a larger one without
-// its members, a command as a stream.
+// maxEvent is the size in bytes of the largest event that is kept in memory. A webhook receives a
+// larger event without its members, and a command receives it as a stream.
 const maxEvent = 16 << 20
 
 // Deliverer makes attempts of tasks. It is safe for concurrent use.
@@ -43,15 +43,16 @@ type TaskCluster interface {
 	Create(ctx context.Context, spec request.Spec, start bool) (found *record.Snapshot, created bool, err error)
 }
 
-// deliveryOutcome is the result of an attempt. Submitted are the transfers that it has created.
+// deliveryOutcome is the result of an attempt. Submitted has the transfers that the attempt
+// created.
 type deliveryOutcome struct {
 	Number    int
 	Attempt   task.Attempt
 	Submitted []string
 }
 
-// attempt makes the attempt with a number. If ctx ends, the outcome is unknown, and the next owner
-// repeats the attempt under the same id.
+// attempt makes the attempt with the given number. If ctx ends, the outcome is unknown, and the
+// next owner repeats the attempt under the same id.
 func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *deliveryOutcome {
 	out := &deliveryOutcome{Number: number, Attempt: task.Attempt{Start: time.Now().UTC(), Node: d.Node}}
 	ctx = caller.WithNamespace(ctx, namespace.Of(t.ID))
@@ -69,7 +70,8 @@ func (d *Deliverer) attempt(ctx context.Context, t *task.State, number int) *del
 	return out
 }
 
-// sendWebhook sends the event to the receiver, and tries simpler forms if it refuses the first.
+// sendWebhook sends the event to the receiver, and falls back to simpler forms if the receiver
+// refuses the first form.
 func (d *Deliverer) sendWebhook(ctx context.Context, t *task.State, out *deliveryOutcome) {
 	if t.OfSync() {
 		event, err := d.Actions.Notice(t.ID, t.Created, t)
@@ -165,7 +167,7 @@ func (d *Deliverer) runCommand(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = err
 		return
 	}
-	// A number that nothing else in the event has marks where the members go.
+	// A number that occurs nowhere else in the event serves as a placeholder for the members.
 	members, marker := r.members, fmt.Append(nil, rand.Uint64()|1<<63)
 	if r.size > maxEvent {
 		members = [][]byte{marker}
@@ -242,6 +244,6 @@ func (d *Deliverer) sendNotice(ctx context.Context, t *task.State, out *delivery
 		out.Attempt.Err = renderError(err)
 		return
 	}
-	// A channel is a webhook of the operator, which the node reaches with its own rights.
+	// A channel is a webhook of the operator, so the node calls it with its own permissions.
 	d.send(caller.WithNamespace(ctx, namespace.Default), to, task.Hook{Headers: t.Spec.Headers}, event, out)
 }

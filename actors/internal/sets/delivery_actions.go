@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/task"
 )
 
-// Actions are the functions that tasks need. Each may be nil if this node does not support it.
-// Deliver and Run act with the rights of the namespace of their context.
+// Actions has the functions that tasks need. Each may be nil if this node does not support it.
+// Deliver and Run act with the permissions of their context's namespace.
 type Actions struct {
-	// Deliver sends a webhook. *webhook.Client has it.
+	// Deliver sends a webhook. *webhook.Client has a matching method.
 	Deliver func(ctx context.Context, d webhook.Delivery) (webhook.Answer, error)
 	// Run runs one of the commands that the node's configuration names.
 	Run func(ctx context.Context, name string, stdin io.Reader, taskID string, attempt int) CommandResult
@@ -23,8 +23,8 @@ type Actions struct {
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.
 	Member func(*record.Snapshot) ([]byte, error)
-	// Finished returns the event for a finished group with all members; Summary returns it with a
-	// link to them.
+	// Finished returns the event for a finished group with all members. Summary returns the event
+	// with a link to the members instead.
 	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
 	// Notice returns the event for a notification, or for the task of a sync.
@@ -41,8 +41,9 @@ type CommandResult struct {
 	Err *errcode.Error
 }
 
-// Guarded returns actions that do not send or run anything while check fails, because a stale
-// owner must not do that. They call busy when they start, and its result when they end.
+// Guarded returns actions that do not send or run anything while check fails, because a stale owner
+// must not act. Each action calls busy when it starts, and calls the returned function when it
+// ends.
 func (o Actions) Guarded(check func(ctx context.Context, op, name string) error, busy func() (done func())) Actions {
 	deliver, run := o.Deliver, o.Run
 	if deliver != nil {

@@ -21,18 +21,19 @@ import (
 )
 
 const (
-	// pageSize is how many members are in memory at a time, parallelReads how many are being read.
+	// pageSize is how many members are in memory at a time, and parallelReads is how many are read
+	// concurrently.
 	pageSize              = 256
 	deliveryParallelReads = 16
 	// readTimeout is the timeout for reading a group, or a page of its members.
 	readTimeout = 10 * time.Minute
 )
 
-// report is what a task tells of its group.
+// report is the data that a task delivers about its group.
 type report struct {
 	group *Completion
 	ids   []string
-	// members are rendered; there are none if their size in bytes is above the limit.
+	// members has the rendered members. It is empty if their size in bytes exceeds the limit.
 	members [][]byte
 	size    int
 	// trace is the trace that all counted members belong to, "" if there are several.
@@ -48,7 +49,8 @@ func newReport(c *Completion, taskID string) *report {
 	return &report{group: c}
 }
 
-// count counts a member by its record, since a group with a new owner may still be counting.
+// count counts a member from its record, because a group with a new owner may not have finished its
+// own count.
 func (r *report) count(member *transfer.State) {
 	switch member.Phase {
 	case transfer.PhaseCompleted:
@@ -90,8 +92,8 @@ func (d *Deliverer) report(ctx context.Context, t *task.State, limit int) (*repo
 	})
 }
 
-// streamMembers calls use with the rendered members, separated by commas, which are read as use
-// takes them. If one cannot be read, the context of use ends, and the reason is returned.
+// streamMembers calls use with a reader of the rendered members, separated by commas. Members are
+// read on demand. If a member cannot be read, the context of use ends, and the reason is returned.
 func (d *Deliverer) streamMembers(ctx context.Context, ids []string, use func(context.Context, io.Reader)) *errcode.Error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestCompletionTally: what is delivered counts its members by what it says of
-// them, not by what a group knows that has just been taken over.
+// TestCompletionTally checks that the counts in a delivery come from the delivered members, and not
+// from a group that has just been taken over.
 func TestCompletionTally(t *testing.T) {
 	c := Completion{Total: 4, Completed: 1, WaitingOn: []string{"b"}}
 	r := newReport(&c, "task")

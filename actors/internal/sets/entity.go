@@ -24,18 +24,18 @@ import (
 type logic interface {
 	// load loads the record's body, nil if there is none.
 	load(ctx actor.Context, body []byte) error
-	// onRequest handles a request. Unless it returns an error, it must answer it, now or later.
+	// onRequest handles a request. Unless it returns an error, it must respond, now or later.
 	onRequest(ctx actor.Context, r *message.EntityRequest, to *actor.PID) *errcode.Error
 	// onResult handles the result of a goroutine or a timer.
 	onResult(ctx actor.Context, msg any)
-	// execute carries out a pending effect.
+	// execute executes a pending effect.
 	execute(ctx actor.Context, effect any)
 	// encode returns the body to write to the record.
 	encode() (proto.Message, error)
-	// idle reports whether there is nothing to do until the next request, or until a time if that
+	// idle reports whether there is nothing to do before the next request, or before until if that
 	// is not zero.
 	idle() (yes bool, until time.Time)
-	// stopped stops timers, and refuses requests that still wait for an answer.
+	// stopped stops timers, and refuses requests that still wait for a response.
 	stopped(ctx actor.Context)
 }
 
@@ -52,7 +52,7 @@ type (
 	recordLoaded struct {
 		rec *record.Entity
 		err *errcode.Error
-		// owner has the record and has not ended.
+		// owner is another owner that still has the record and has not ended.
 		owner ownership.Owner
 	}
 	recordSaved struct {
@@ -60,7 +60,7 @@ type (
 		ver storage.Version
 		err error
 	}
-	// save writes the record, forgetRecord deletes it; pending effects wait.
+	// save writes the record, and forgetRecord deletes it. Pending effects wait for either.
 	save         struct{}
 	forgetRecord struct{}
 )
@@ -92,7 +92,8 @@ func (e *entity) Load(ctx actor.Context) {
 	})
 }
 
-// onLoaded starts with the loaded record, unless another owner has it. The next write claims it.
+// onLoaded starts the actor's work with the loaded record, unless another owner has the record. The
+// next write claims it.
 func (e *entity) onLoaded(ctx actor.Context, msg *recordLoaded) {
 	err := msg.err
 	switch {
@@ -175,8 +176,8 @@ func (e *entity) OnStop(ctx actor.Context) {
 	e.Refuse(ctx, record.OutcomeUnknown(e.At.ID))
 }
 
-// answer answers a request after all pending effects, with the result of show or, if that is nil,
-// with success.
+// answer responds to a request after all pending effects, with the result of show or, if that is
+// nil, with success.
 func (e *entity) answer(to *actor.PID, show func() proto.Message) {
 	e.Queue(owner.Reply{To: to, Make: func() *message.Result {
 		if show == nil {
@@ -190,8 +191,8 @@ func (e *entity) answer(to *actor.PID, show func() proto.Message) {
 	}})
 }
 
-// save writes the record with the current state, so that one write replaces all that are pending
-// before the record is deleted.
+// save writes the record with the current state, so that one write replaces all pending writes up
+// to the deletion of the record.
 func (e *entity) save(ctx actor.Context) {
 	end := slices.Index(e.Pending, any(forgetRecord{}))
 	if end < 0 {
@@ -216,8 +217,8 @@ func (e *entity) save(ctx actor.Context) {
 
 func (e *entity) onSaved(ctx actor.Context, msg *recordSaved) {
 	if msg.err != nil {
-		// Another owner has it, or this actor is being stopped. What is pending was
-		// decided on a state that is not recorded.
+		// Another owner has the record, or this actor is being stopped. The pending effects were
+		// based on a state that is not recorded.
 		e.cfg.Logger.Warn("record lost to another owner", slog.String("entity", e.At.String()))
 		e.Lose(ctx, record.NotHere(e.At.ID))
 		if b, ok := e.logic.(*batchLogic); ok {

@@ -16,35 +16,37 @@ import (
 	"godwit/transfer/group"
 )
 
-// recountInterval is how often a transfer group counts its members, recountRetryDelay how soon it
-// tries again after an error.
+// recountInterval is how often a transfer group counts its members, and recountRetryDelay is the
+// delay before a retry after an error.
 const (
 	recountInterval   = 5 * time.Second
 	recountRetryDelay = 500 * time.Millisecond
 )
 
-// groupLogic grants turns to the members of one transfer group: see package group. Turns are not
-// recorded, because the members know them: a new owner asks all nodes before it grants any.
+// groupLogic grants turns to the members of one transfer group; see package group. Turns are not
+// recorded, because each member knows its own turn. A new owner therefore asks all nodes before it
+// grants any turn.
 type groupLogic struct {
 	*entity
 	body   *recordpb.Group
 	state  group.State
 	exists bool
-	// members are the members that have not ended; complete: all are known.
+	// members has the members that have not ended. complete means that all members are known.
 	members  *group.Members
 	complete bool
 	// reports has the last report of each member; step counts reports.
 	reports map[string]memberReport
 	step    uint64
-	// revoking has the members to which a request to give the turn back is under way.
+	// revoking has the members with a pending request to give up their turn.
 	revoking map[string]bool
-	// counting: members are being counted. waitingReplies are answered afterwards.
+	// counting means that members are being counted. waitingReplies get their responses afterwards.
 	counting       bool
 	waitingReplies []countedReply
 	// timer is for the next count, nil if there is none; due is its time.
 	timer *time.Timer
 	due   time.Time
-	// nextPlan is when reports may lead to a plan again; planScheduled: one is waiting for that.
+	// nextPlan is the earliest time at which reports may trigger another plan. planScheduled means
+	// that a plan is scheduled for that time.
 	nextPlan      time.Time
 	planScheduled bool
 }
@@ -55,7 +57,8 @@ type memberReport struct {
 	source   string
 	sequence uint64
 	step     uint64
-	// granted: it was granted a turn and has not reported it; confirmed: its owner has answered.
+	// granted means that the member was granted a turn and has not reported it yet. confirmed means
+	// that the member's owner has responded.
 	granted, confirmed bool
 }
 
@@ -66,7 +69,7 @@ type countedReply struct {
 	remove bool
 	// move is a change that depends on the other members; nil for none.
 	move *message.EntityRequest
-	// early: the request came during a count, which may have missed some members.
+	// early means that the request arrived during a count, which may have missed some members.
 	early bool
 }
 
@@ -107,7 +110,8 @@ func (l *groupLogic) encode() (proto.Message, error) {
 	return l.body, nil
 }
 
-// idle: a group with members stays, to grant turns.
+// idle reports whether the actor may stop. The actor of a group with members keeps running to grant
+// turns.
 func (l *groupLogic) idle() (bool, time.Time) {
 	return !l.exists || l.complete && l.members.Len() == 0 && len(l.waitingReplies) == 0 && !l.counting, time.Time{}
 }
@@ -188,7 +192,7 @@ func (l *groupLogic) onMemberReport(ctx actor.Context, r *message.EntityRequest,
 	now.granted = last.granted && !m.GetTurn()
 	l.put(message.DecodeMember(m), now)
 	if _, member := l.members.Get(m.GetId()); member && now.granted && last.source != m.GetSource() {
-		// It has another owner now, and the turn may have been granted to the previous one.
+		// The member has a new owner, and the turn may have been granted to the previous owner.
 		l.sendTurns(ctx, []string{m.GetId()}, true)
 	}
 	l.updateTurnsSoon(ctx)
@@ -209,8 +213,8 @@ func (l *groupLogic) isMember(m *message.Member) bool {
 	return !m.Phase.Terminal() && m.Group == l.At.ID
 }
 
-// put sets the state of a member. The report of one that has ended or left is kept until the next
-// count, since older reports may still arrive.
+// put sets the state of a member. The report of a member that has ended or left is kept until the
+// next count, since older reports may still arrive.
 func (l *groupLogic) put(m message.Member, h memberReport) {
 	if !l.isMember(&m) {
 		l.members.Remove(m.ID)
@@ -247,7 +251,7 @@ func groupMember(m *message.Member) group.Member {
 			out.Status = group.Delayed
 		}
 	default:
-		// It may be running on a node that cannot be reached.
+		// The member may be running on a node that cannot be reached.
 		out.Status, out.Turn = group.Running, true
 	}
 	return out
@@ -262,8 +266,8 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 		return staleGroup(l.At.ID)
 	}
 	if c.GetMove() != nil && !counted {
-		// A transfer is accepted before it is reported to its group: count all members before one
-		// is moved.
+		// A transfer is accepted before it is reported to its group, so count all members before
+		// moving one.
 		l.answerCountedLater(ctx, countedReply{to: to, move: r})
 		return nil
 	}
@@ -298,7 +302,7 @@ func (l *groupLogic) onResult(ctx actor.Context, msg any) {
 		delete(l.revoking, msg.id)
 	case *turnRefused:
 		delete(l.revoking, msg.id)
-		// The next count shows whether it has its turn.
+		// The next count shows whether the member has its turn.
 		if h, ok := l.reports[msg.id]; ok {
 			h.granted = false
 			l.reports[msg.id] = h

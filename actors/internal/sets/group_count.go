@@ -28,7 +28,7 @@ func (l *groupLogic) count(ctx actor.Context) {
 	})
 }
 
-// recountRate is how many members a second the regular counts of a group may fetch.
+// recountRate is how many members per second the regular counts of a group may fetch.
 const recountRate = 4000
 
 // recountDelay returns the time between two regular counts.
@@ -72,8 +72,8 @@ func (l *groupLogic) onCounted(ctx actor.Context, msg *counted) {
 		if h.step > msg.step {
 			continue
 		}
-		// A member that confirmed its turn and does not have it now has lost it with its previous
-		// owner.
+		// A member that confirmed its turn but no longer has it lost the turn along with its
+		// previous owner.
 		h.granted = h.granted && !h.confirmed && !m.Turn
 		l.put(*m, h)
 	}

@@ -13,8 +13,9 @@ import (
 
 // Granting and revoking the turns of a transfer group.
 
-// A plan examines every member that has a turn or is paused, and each of them sends reports. So
-// reports share a plan: the pause after one is planPauseFactor times as long as it took.
+// A plan examines every member that has a turn or is paused, and each of those members sends
+// reports. Several reports therefore share one plan: each plan is followed by a pause of
+// planPauseFactor times its duration.
 const (
 	planPauseFactor = 10
 	maxPlanPause    = time.Second
@@ -59,12 +60,14 @@ func (l *groupLogic) updateTurns(ctx actor.Context) {
 		h.granted, h.confirmed = true, false
 		l.reports[id] = h
 	}
-	// Otherwise the answer of one member would repeat the request to all others.
+	// Skip members that were already asked. Otherwise each member's response would repeat the
+	// request to all the others.
 	revoke = slices.DeleteFunc(revoke, func(id string) bool { return l.revoking[id] })
 	for _, id := range revoke {
 		l.revoking[id] = true
 	}
-	// The last first: those that wait for a slot would start in place of those that stop.
+	// Revoke in reverse order. Otherwise members that wait for a slot would start in place of the
+	// members that stop.
 	slices.Reverse(revoke)
 	l.sendTurns(ctx, grant, true)
 	l.sendTurns(ctx, revoke, false)

@@ -15,15 +15,15 @@ const (
 	pointGroupTriggered = "group-triggered"
 	// pointAttemptBegun: an attempt is about to start.
 	pointAttemptBegun = "attempt-begun"
-	// pointAttemptMade: it has ended, and is not recorded yet.
+	// pointAttemptMade: the attempt has ended, and is not recorded yet.
 	pointAttemptMade = "attempt-made"
-	// pointAttemptRecorded: the task's record has it.
+	// pointAttemptRecorded: the attempt is in the task's record.
 	pointAttemptRecorded = "attempt-recorded"
 	// pointGroupEnded: the group's record says how its task ended.
 	pointGroupEnded = "group-ended"
 )
 
-// Points returns all of them, in order.
+// Points returns all points, in order.
 func Points() []string {
 	return []string{
 		PointMemberRecorded, PointMemberReported, pointGroupDecided, pointTaskCreated, pointGroupTriggered,

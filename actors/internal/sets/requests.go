@@ -35,15 +35,15 @@ type Router interface {
 	Requester
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
 	Command(ctx context.Context, id string, ev transfer.Event, etag string) (*record.Snapshot, error)
-	// Entities returns the first groups or tasks of a kind in the namespace of ctx after an id, in
-	// order; more: there are others after them.
+	// Entities returns, in order, the first groups or tasks of a kind in the namespace of ctx that
+	// follow the id after. more reports whether further ids follow.
 	Entities(ctx context.Context, kind record.Kind, after string, limit int) (ids []string, more bool, err error)
 }
 
 // parallelReads is how many groups or tasks one list reads in parallel.
 const parallelReads = 16
 
-// pageOf reads a page of entities, without those that were deleted meanwhile.
+// pageOf reads a page of entities, omitting those that were deleted meanwhile.
 func pageOf[T any](ctx context.Context, s *Requests, kind record.Kind, after string, limit int, missing errcode.Code,
 	get func(context.Context, string) (T, error),
 ) ([]T, bool, error) {

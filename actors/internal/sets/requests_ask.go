@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/task"
 )
 
-// AskTimeout is the timeout of one attempt to tell a group or task something that may be repeated;
+// AskTimeout is the timeout of one attempt of a repeatable request to a group or task;
 // RetryInterval is the time between two attempts.
 const (
 	AskTimeout    = 10 * time.Second
@@ -27,7 +27,7 @@ type Requester interface {
 	Request(ctx context.Context, r message.ForTransfer) (*message.Result, error)
 }
 
-// Ask sends a request to a group or task and decodes the answer into res, unless that is nil.
+// Ask sends a request to a group or task and decodes the response into res, unless res is nil.
 func Ask(ctx context.Context, through Requester, at record.Address, op string, req, res proto.Message) error {
 	body, err := proto.Marshal(req)
 	if err != nil {
@@ -46,7 +46,7 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 	return nil
 }
 
-// overloadedDelay is the delay before a group is asked again that is loading its members.
+// overloadedDelay is the delay before retrying a request to a group that is loading its members.
 const overloadedDelay = 400 * time.Millisecond
 
 // Join adds a transfer to a completion group.

@@ -21,7 +21,7 @@ func (s *Requests) CreateCompletion(ctx context.Context, spec completion.Spec) (
 	return s.createCompletion(ctx, message.OpCreate, completion.State{Spec: spec})
 }
 
-// CreateCompletionAgain is CreateCompletion, but replaces a group that has ended.
+// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
 func (s *Requests) CreateCompletionAgain(ctx context.Context, spec completion.Spec) (Completion, bool, error) {
 	return s.createCompletion(ctx, message.OpCreateAgain, completion.State{Spec: spec})
 }
@@ -70,7 +70,7 @@ func (s *Requests) DeleteCompletion(ctx context.Context, id string) error {
 	return Ask(ctx, s.cluster, record.Address{Kind: record.KindCompletion, ID: id}, message.OpDelete, &clusterpb.Empty{}, nil)
 }
 
-// RetryCompletion creates a group of the failed members of an ended one, and retries them. A
+// RetryCompletion creates a group from the failed members of an ended group, and retries them. A
 // second call returns the same group.
 func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, error) {
 	var res clusterpb.CompletionState

@@ -30,8 +30,8 @@ func (s *Requests) AddToCompletion(ctx context.Context, id string, transfers []s
 	return s.Completion(ctx, id)
 }
 
-// addMember sets the group in the transfer's record, and joins the group; if that is refused, the
-// transfer leaves again.
+// addMember sets the group in the transfer's record, and adds the transfer to the group. If the
+// group refuses, the transfer leaves the group again.
 func (s *Requests) addMember(ctx context.Context, id, member string) error {
 	snap, err := s.cluster.Get(ctx, member)
 	if err != nil {
@@ -72,7 +72,7 @@ func CheckNew(ctx context.Context, s *Requests, spec *request.Spec) error {
 	if err == nil {
 		return nil
 	}
-	// The transfer may exist already, and this is the same request again.
+	// The transfer may already exist, in which case this request is a repetition.
 	if _, missing := s.cluster.Get(ctx, spec.ID); missing == nil {
 		return nil
 	}

@@ -22,7 +22,8 @@ func (s *Requests) AskSync(ctx context.Context, name, op string, call *recordpb.
 	return state, nil
 }
 
-// ListSyncs returns the first syncs after a name, which get reads, and whether there are more.
+// ListSyncs returns the first syncs after a name, and reports whether there are more. It reads each
+// sync with get.
 func (s *Requests) ListSyncs(ctx context.Context, after string, limit int, get func(context.Context, string) (*tree.State, error)) ([]*tree.State, bool, error) {
 	return pageOf(ctx, s, record.KindSync, after, limit, errcode.SyncNotFound, get)
 }

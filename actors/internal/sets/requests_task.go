@@ -25,7 +25,7 @@ func (s *Requests) RedeliverTask(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpRedeliver)
 }
 
-// CancelTask gives a task up.
+// CancelTask cancels a task.
 func (s *Requests) CancelTask(ctx context.Context, id string) (Task, error) {
 	return s.askTask(ctx, id, message.OpCancel)
 }
@@ -53,8 +53,8 @@ func (s *Requests) UpdateTask(ctx context.Context, id string, spec task.Spec) (T
 	return decodeTask(&res), nil
 }
 
-// DeleteTask deletes an ended task, after its group was told of the end: otherwise the group would
-// consider the task lost.
+// DeleteTask deletes an ended task. The task's group is notified of the end first, because it would
+// otherwise consider the task lost.
 func (s *Requests) DeleteTask(ctx context.Context, id string) error {
 	found, err := s.Task(ctx, id)
 	if err != nil {

@@ -17,7 +17,7 @@ type Completion struct {
 	// Total, Completed, Failed and Canceled count members; WaitingOn has some that have not ended.
 	Total, Completed, Failed, Canceled int
 	WaitingOn                          []string
-	// Task is nil before the group has fired, and if it has none.
+	// Task is nil before the group has fired, and if the group has no task.
 	Task *Task
 }
 
@@ -37,7 +37,7 @@ type Group struct {
 	Order []string
 }
 
-// decodeCompletion decodes the answer of a group's owner.
+// decodeCompletion decodes the response of a group's owner.
 func decodeCompletion(res *clusterpb.CompletionState) Completion {
 	return Completion{
 		State: record.DecodePublicCompletion(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()),
@@ -45,12 +45,12 @@ func decodeCompletion(res *clusterpb.CompletionState) Completion {
 	}
 }
 
-// decodeTask decodes the answer of a task's owner.
+// decodeTask decodes the response of a task's owner.
 func decodeTask(res *clusterpb.TaskState) Task {
 	return Task{State: record.DecodePublicTask(res.GetTask()), ETag: res.GetEtag()}
 }
 
-// decodeGroup decodes the answer of a group's owner.
+// decodeGroup decodes the response of a group's owner.
 func decodeGroup(res *clusterpb.GroupState) Group {
 	return Group{
 		State: record.DecodeGroup(res.GetGroup()), ETag: res.GetEtag(), Total: int(res.GetTotal()), Running: int(res.GetRunning()),
@@ -70,7 +70,7 @@ func encodeChange(c *group.Change, etag string) *clusterpb.GroupChange {
 	return out
 }
 
-// decodeChange is the reverse of EncodeChange.
+// decodeChange is the inverse of encodeChange.
 func decodeChange(c *clusterpb.GroupChange) group.Change {
 	out := group.Change{Behavior: (*group.Behavior)(c.Behavior), StrictOrder: c.StrictOrder, Timetable: c.Timetable, Paused: c.Paused}
 	if c.Limit != nil {

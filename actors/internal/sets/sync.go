@@ -23,15 +23,15 @@ import (
 )
 
 // syncLogic owns the record of a sync. Requests and results only change its state; advance then
-// starts the one worker that the state calls for. A worker has a copy of the state, reports its
-// progress, and waits for a write before it does anything that the next owner must know of.
+// starts the one worker that the state calls for. A worker has a copy of the state and reports its
+// progress. Before any action that the next owner must know about, the worker waits for a write.
 type syncLogic struct {
 	*entity
 	// state is nil if the sync does not exist.
 	state  *tree.State
 	sealed []byte
 	work   *recordpb.SyncWork
-	// held: an earlier process has left the sync, and no command has resumed it.
+	// held means that an earlier process left the sync unfinished, and no command has resumed it.
 	held bool
 	// parked: the batches of a paused run are paused too.
 	parked bool
@@ -41,7 +41,7 @@ type syncLogic struct {
 	removers []*actor.PID
 }
 
-// syncJob is what a worker does.
+// syncJob is the kind of work that a worker does.
 type syncJob int
 
 const (
@@ -50,7 +50,7 @@ const (
 	// abortJob ends a run that was canceled or has failed.
 	abortJob
 	parkJob
-	// wrapUpJob creates the tasks of a run that has ended, and removes what it has left.
+	// wrapUpJob creates the tasks of an ended run, and removes the run's leftovers.
 	wrapUpJob
 	removeJob
 )
@@ -67,7 +67,7 @@ type (
 		work  *recordpb.SyncWork
 		saved chan struct{}
 	}
-	// syncJobEnded has no end unless the run has ended or failed.
+	// syncJobEnded reports the end of a job. end is nil unless the run has ended or failed.
 	syncJobEnded struct{ end *runEnd }
 )
 
@@ -107,7 +107,8 @@ func (l *syncLogic) idle() (bool, time.Time) {
 	return l.worker == nil && l.wanted() == noJob, l.nextRun()
 }
 
-// nextRun returns when the schedule starts a run. The node of a command starts none.
+// nextRun returns when the schedule starts the next run. A node that runs for one command starts no
+// scheduled runs.
 func (l *syncLogic) nextRun() time.Time {
 	if l.cfg.OnDemand || l.state.Paused {
 		return time.Time{}
@@ -115,7 +116,8 @@ func (l *syncLogic) nextRun() time.Time {
 	return l.state.NextRun
 }
 
-// deadline returns when the sync has been due twice since its last success, zero if it runs only on request.
+// deadline returns the time of the second scheduled run after the last success, or zero if the sync
+// runs only on request.
 func (l *syncLogic) deadline() time.Time {
 	if l.nextRun().IsZero() || l.work.GetRemoving() {
 		return time.Time{}
@@ -164,7 +166,8 @@ func (l *syncLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *act
 		}
 		l.Queue(save{}, syncAdvance{})
 	}
-	// The state is taken now, so that it shows no end whose write is queued behind the response.
+	// Capture the state now, so that it does not show an end whose write is queued behind the
+	// response.
 	shown := l.show()
 	l.answer(to, func() proto.Message { return shown })
 	return nil
@@ -300,7 +303,7 @@ func (l *syncLogic) cancel() {
 	}
 }
 
-// approve continues a held run with its deletions. A number other than 0 names the run.
+// approve resumes a held run with its deletions. A nonzero number identifies the run.
 func (l *syncLogic) approve(number int64) *errcode.Error {
 	last := l.state.Last()
 	switch {
@@ -317,7 +320,7 @@ func (l *syncLogic) approve(number int64) *errcode.Error {
 	return nil
 }
 
-// startQueued begins the queued run if nothing is in its way, and reports whether it did.
+// startQueued begins the queued run if nothing blocks it, and reports whether it did.
 func (l *syncLogic) startQueued() bool {
 	s := l.state
 	if !s.Queued || s.Paused || l.held || s.Active() != nil || l.worker != nil || l.wanted() != noJob {

@@ -21,7 +21,7 @@ const (
 	// batchesPerNode keeps a node busy while its batches begin and end, which takes several requests to
 	// the state store.
 	batchesPerNode = 3
-	// reservePerNode is the number of batches that one write of the record names ahead.
+	// reservePerNode is the number of batches that one write of the record names in advance.
 	reservePerNode = 6
 	// maxWindow bounds the pages between the oldest unfinished batch and the newest.
 	maxWindow = 256
@@ -36,17 +36,17 @@ const (
 type dealer struct {
 	*syncWorker
 	done tree.Table
-	// queue has the next references of the table, and last is the last path in it. position counts
-	// the references that were taken from it, and taken sums them up.
+	// queue has the next references of the table, and last is the last path in queue. position
+	// counts the references that were taken from queue, and taken has their totals.
 	queue    []tree.PageRef
 	last     string
 	position int64
 	taken    tree.Counts
-	// window has the pages that were taken and are not in done yet.
+	// window has the pages that were taken and are not yet in the done table.
 	window []*dealtPage
 	// planReason is why the planner waits.
 	planReason string
-	// deleting has the requests that delete spent batches. No node waits for them.
+	// deleting has the requests that delete finished batches. No node waits for them.
 	deleting errgroup.Group
 }
 
@@ -63,9 +63,9 @@ type dealtPage struct {
 
 func (p *dealtPage) open() bool { return p.batch != nil && p.batch.GetResult() == nil }
 
-// deal carries out the pages of the table, and those that planned adds. In an abortJob, it cancels
-// the open batches and creates no others. On success the table of the run is replaced with the
-// results; the caller must publish that together with the next step.
+// deal executes the pages of the table, and the pages that arrive on planned. In an abortJob, it
+// cancels the open batches and creates no others. On success the table of the run is replaced with
+// the results; the caller must publish that table together with the next step.
 func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *errcode.Error {
 	d := &dealer{syncWorker: w, done: pages.TableOf(w.work.GetDone())}
 	ticker := time.NewTicker(batchPoll)
@@ -147,7 +147,8 @@ func (d *dealer) round(ctx context.Context) *errcode.Error {
 	return nil
 }
 
-// poll creates, asks or cancels the open batches. It returns the error of a batch that has given up.
+// poll creates, queries or cancels the open batches. It returns the error of a batch that has given
+// up.
 func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 	open := d.active()
 	askInParallel(ctx, len(open), func(i int) {
@@ -185,7 +186,7 @@ func (d *dealer) poll(ctx context.Context) (problem *errcode.Error) {
 	return problem
 }
 
-// active returns the open batches without those that wait for their node.
+// active returns the open batches, except those that wait for their node.
 func (d *dealer) active() (active []*dealtPage) {
 	byNode := map[string]int{}
 	for _, p := range d.window {
@@ -218,8 +219,8 @@ func (d *dealer) batchOf(p *dealtPage) (*recordpb.Batch, *errcode.Error) {
 	}, nil
 }
 
-// fill takes pages from the table while there is room, and reports whether it has named a batch.
-// It always takes the pages whose batches an earlier worker has named.
+// fill takes pages from the table while there is capacity, and reports whether it has named a
+// batch. It always takes the pages whose batches an earlier worker has named.
 func (d *dealer) fill(ctx context.Context) (named bool, err *errcode.Error) {
 	for d.position < d.run.Table.Len() {
 		if len(d.queue) == 0 {
@@ -284,8 +285,8 @@ func (d *dealer) load() (byNode map[string]int, open, nodes int) {
 	return byNode, open, nodes
 }
 
-// hasRoom reports whether another batch may be named. If the record must be written anyway, and the end
-// of the table is far enough to even out the nodes afterwards, batches are named ahead.
+// hasRoom reports whether another batch may be named. Batches are named in advance if the record
+// must be written anyway, and enough of the table remains to balance the nodes afterwards.
 func (d *dealer) hasRoom(writing bool) bool {
 	_, open, nodes := d.load()
 	if d.state.Spec.Template.HasOwnRate() { // each batch applies the whole limit
@@ -297,8 +298,8 @@ func (d *dealer) hasRoom(writing bool) bool {
 	return open < batchesPerNode*nodes
 }
 
-// assign gives a page the batch that the record has for it, at or before the index known, or a new
-// batch if the page has work.
+// assign gives a page its recorded batch, which is at or before the index known. If there is no
+// such batch and the page has work, it names a new batch.
 func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew bool, err *errcode.Error) {
 	if known >= 0 && d.work.Open[known].GetPage() == d.position {
 		if p.batch = d.work.Open[known]; !p.open() {
@@ -328,7 +329,8 @@ func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew boo
 	return true, nil
 }
 
-// rearm returns a page whose failed entries are pending again, unless the cause is their name.
+// rearm returns a page whose failed entries are pending again, except for entries that failed
+// because of their name.
 func (d *dealer) rearm(ctx context.Context, ref tree.PageRef) (tree.PageRef, error) {
 	entries, err := d.pages.Get(ctx, ref)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// slowPage is the time after which a page with work ends although it is not full.
+	// slowPage is the time after which a page with work is closed even if it is not full.
 	slowPage = 700 * time.Millisecond
 	// In a cluster, the first smallPages pages end after about smallPagePaths paths with work, so that
 	// a small sync uses all nodes.
@@ -24,7 +24,7 @@ const (
 	smallPagePaths = 100
 )
 
-// carryOut continues the run at its step, and returns how it has ended.
+// carryOut resumes the run at its current step, and returns how the run ended.
 func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
 	for {
 		if err := w.step(ctx); err != nil {
@@ -60,7 +60,7 @@ func (w *syncWorker) carryOut(ctx context.Context) *runEnd {
 	}
 }
 
-// step carries out the current step. Afterwards the table of the run has its results.
+// step executes the current step. Afterwards the table of the run has the step's results.
 func (w *syncWorker) step(ctx context.Context) *errcode.Error {
 	ctx, cancel := context.WithCancel(backend.Retried(ctx, time.Now())) // a run stops at its first refused login
 	defer cancel()
@@ -104,8 +104,8 @@ func (w *syncWorker) specOfRun() *tree.Spec {
 	return &spec
 }
 
-// abort stops the batches of a run and returns its end. The index keeps what the run has finished,
-// and the earlier entries of the paths that it has not reached.
+// abort stops the batches of a run and returns the run's end. The index keeps the entries that the
+// run has finished, and the earlier entries of the paths that it has not reached.
 func (w *syncWorker) abort(ctx context.Context) *runEnd {
 	end := &runEnd{status: tree.Status(w.work.GetEnding()), index: w.state.Index}
 	err := w.deal(ctx, nil)
@@ -144,14 +144,15 @@ func (w *syncWorker) withRestOfIndex(ctx context.Context) (tree.Table, error) {
 	return w.pages.Append(ctx, w.run.Number, w.run.Table, rest...)
 }
 
-// planner plans a run in a goroutine of its own. Of the worker it uses only what does not change.
+// planner plans a run in its own goroutine. It uses only the immutable fields of the worker.
 type planner struct {
 	*syncWorker
 	spec *tree.Spec
 	// run has the plan so far: its cursor, table and gaps.
 	run tree.Run
 	out chan<- planProgress
-	// lastCut is when the previous page ended, and paths counts the paths since it got work.
+	// lastCut is when the previous page ended, and paths counts the paths since the current page
+	// first had work.
 	lastCut time.Time
 	paths   int
 }
@@ -223,7 +224,8 @@ func (p *planner) plan(ctx context.Context) *errcode.Error {
 
 func (p *planner) due() bool {
 	p.paths++
-	// The lengths differ, or the batches of a node, which share its rate, would all end together.
+	// Vary the page lengths. Otherwise the batches of a node, which share its rate, would all end
+	// together.
 	length := smallPagePaths/2 + int(p.run.Table.Len())*37%smallPagePaths
 	if _, nodes := p.cfg.Place(""); nodes > 1 && p.paths >= length && p.run.Table.Len() < smallPages {
 		return true

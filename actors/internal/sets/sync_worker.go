@@ -42,7 +42,8 @@ type syncWorker struct {
 	work   *recordpb.SyncWork
 	prefix string
 	pages  *pages.Store
-	// saved is the time of the last checkpoint; dirty: there has been progress since.
+	// saved is the time of the last checkpoint. dirty means that there has been progress since
+	// then.
 	saved time.Time
 	dirty bool
 }
@@ -67,7 +68,7 @@ func newSyncWorker(l *syncLogic, job syncJob, report func(any), cancel context.C
 	return w
 }
 
-// wakeUp makes the worker ask its batches now.
+// wakeUp makes the worker poll its batches immediately.
 func (w *syncWorker) wakeUp() {
 	select {
 	case w.wake <- struct{}{}:
@@ -116,7 +117,7 @@ func (w *syncWorker) publish(saved chan struct{}) {
 	w.report(&syncProgress{run: run, work: proto.CloneOf(w.work), saved: saved})
 }
 
-// checkpoint returns when the state of the worker is recorded.
+// checkpoint blocks until the state of the worker is recorded.
 func (w *syncWorker) checkpoint(ctx context.Context) *errcode.Error {
 	saved := make(chan struct{})
 	w.publish(saved)
@@ -140,7 +141,7 @@ func (w *syncWorker) ask(ctx context.Context, id, op string, req proto.Message) 
 	return status, nil
 }
 
-// askInParallel calls do for each number below n, and returns when all calls have.
+// askInParallel calls do for each number below n, and waits for all calls to return.
 func askInParallel(ctx context.Context, n int, do func(i int)) {
 	var group errgroup.Group
 	group.SetLimit(parallelReads)
@@ -172,7 +173,8 @@ func (w *syncWorker) tellAll(ctx context.Context, ids []string, op string) {
 	}
 }
 
-// wrapUp removes what an ended run no longer needs, and creates its tasks. It may be repeated.
+// wrapUp removes the data that an ended run no longer needs, and creates the run's tasks. It may be
+// repeated.
 func (w *syncWorker) wrapUp(ctx context.Context) {
 	w.tellAll(ctx, w.work.GetSpent(), message.OpDelete)
 	if status := w.run.Status; !w.run.DryRun && (status == tree.StatusSucceeded || status == tree.StatusCanceled) {
@@ -190,8 +192,8 @@ func (w *syncWorker) wrapUp(ctx context.Context) {
 	w.warn(ctx, "old pages not removed", w.usePages(ctx, func() error { return w.pages.Sweep(ctx, through, w.state.Index, w.run.Table) }))
 }
 
-// hashID returns an id in the namespace of a sync that follows from its parts, so that the next owner
-// creates no duplicate.
+// hashID returns an id in the namespace of a sync. The id is derived from parts, so that the next
+// owner creates no duplicate.
 func hashID(sync, prefix string, parts ...any) string {
 	sum := sha256.Sum256(fmt.Appendln(nil, parts...))
 	return namespace.Qualify(namespace.Of(sync), prefix+"_"+strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:15])))

@@ -69,7 +69,7 @@ func (l *taskLogic) idle() (bool, time.Time) {
 	return true, l.expiresAt(l.state.Finished)
 }
 
-// apply applies an event. Only here the state changes.
+// apply applies an event. It is the only place where the state changes.
 func (l *taskLogic) apply(ev task.Event) *errcode.Error {
 	c := task.Context{Now: time.Now().UTC(), Node: l.cfg.Self.Node, Random: l.cfg.Random()}
 	state, effects, refused := task.Apply(l.state, ev, c)
@@ -115,7 +115,7 @@ func (l *taskLogic) onRequest(_ actor.Context, r *message.EntityRequest, to *act
 	return nil
 }
 
-// answerAfter applies an event, and answers when the result is recorded.
+// answerAfter applies an event, and responds when the result is recorded.
 func (l *taskLogic) answerAfter(to *actor.PID, ev task.Event) *errcode.Error {
 	if err := l.apply(ev); err != nil {
 		return err
@@ -209,7 +209,7 @@ func (l *taskLogic) deliver(ctx actor.Context, number int) {
 }
 
 // reportEnd reports the end of the task to its group, even if this actor stops meanwhile. If the
-// message is lost, the group asks.
+// message is lost, the group queries the task.
 func (l *taskLogic) reportEnd() {
 	if to, ended := endOfTask(&l.state); ended != nil {
 		c, cancel := context.WithTimeout(context.WithoutCancel(l.Scope), AskTimeout)

@@ -21,23 +21,23 @@ import (
 // failureRoom is how many bytes of a record are reserved for recording that a run has failed.
 const failureRoom = 1024
 
-// warmLogic runs one warm set: see package warm. This file has its record and its requests,
-// warm_run.go its runs, and warm_work.go the work of its goroutines.
+// warmLogic runs one warm set; see package warm. This file has its record and its requests,
+// warm_run.go has its runs, and warm_work.go has the work of its goroutines.
 //
-// The record names a download before the download is created and until it has ended, and an old
-// version until it is removed. So the next owner finds everything that a crash leaves behind.
+// The record names each download from before its creation until its end, and each old version until
+// it is removed. The next owner therefore finds everything that a crash leaves behind.
 type warmLogic struct {
 	*entity
 	state warm.State
 	// body is the state at the last commit; nil if the set does not exist.
 	body *recordpb.WarmSet
-	// message keeps the fields of later versions.
+	// message preserves unknown fields written by later versions.
 	message *recordpb.WarmState
 	// check is the part of the run that finds downloads; nil when that is over.
 	check *warmCheck
 	// stopping: requests are held until the downloads have been canceled.
 	stopping bool
-	// timer starts the next run, and checkpoint records results.
+	// timer starts the next run, and checkpoint triggers the recording of results.
 	timer, checkpoint *time.Timer
 }
 
@@ -80,7 +80,7 @@ func (l *warmLogic) revert() (err error) {
 
 func (l *warmLogic) encode() (proto.Message, error) { return l.body, nil }
 
-// seal queues a write of the state, unless that would leave less than room bytes in the record.
+// seal queues a write of the state, unless fewer than room bytes of the record would remain free.
 func (l *warmLogic) seal(room int) *errcode.Error {
 	body, err := record.SealWarmSet(&l.state, l.message, l.cfg.Records.Sealer)
 	if err != nil {
@@ -116,7 +116,7 @@ func (l *warmLogic) idle() (bool, time.Time) {
 	return !l.busy() && !l.stopping && l.checkpoint == nil, l.state.Next
 }
 
-// busy reports whether a run or a download has not ended.
+// busy reports whether a run or a download is still unfinished.
 func (l *warmLogic) busy() bool { return l.state.Running || len(l.state.Pending()) > 0 }
 
 func (l *warmLogic) stopped(actor.Context) { stopTimers(l.timer, l.checkpoint) }
@@ -223,7 +223,7 @@ func (l *warmLogic) cancelDownloads(ctx actor.Context, e warmStop) {
 	})
 }
 
-// onStopped records the end of a run that was stopped. After an error, the run continues from the
+// onStopped records the end of a run that was stopped. After an error, the run resumes from the
 // record.
 func (l *warmLogic) onStopped(ctx actor.Context, msg *warmStopped) {
 	if msg.err != nil {

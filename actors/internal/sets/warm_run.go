@@ -19,7 +19,8 @@ const (
 	// warmCheckpoint is how long results are collected before they are recorded, and how long
 	// downloads wait for the checks of other items.
 	warmCheckpoint = 2 * time.Second
-	// warmPatience is how long after their last result checks delay a run that is due.
+	// warmPatience is how long unfinished checks may delay a due run, counted from their last
+	// result.
 	warmPatience = 10 * time.Second
 )
 
@@ -31,7 +32,8 @@ type warmCheck struct {
 	// while the list is read.
 	open     int
 	progress time.Time
-	// found are downloads that are still to be created; admitted has the sizes of the others.
+	// found has the downloads that are still to be created; admitted has the sizes of the other
+	// downloads.
 	found    []warmDownload
 	admitted map[int]int64
 }
@@ -108,7 +110,7 @@ func (l *warmLogic) onResult(ctx actor.Context, msg any) {
 	}
 }
 
-// advance ends a run that is complete, and begins one that is due.
+// advance ends a run that is complete, and begins a run that is due.
 func (l *warmLogic) advance(ctx actor.Context) {
 	s, due := &l.state, l.state.Next
 	if l.body == nil || l.stopping {
@@ -147,7 +149,7 @@ func (l *warmLogic) findDownloads(ctx actor.Context) {
 	})
 }
 
-// onRecovered continues what the record describes.
+// onRecovered resumes the work that the record describes.
 func (l *warmLogic) onRecovered(ctx actor.Context, missing []string) {
 	if l.stopping {
 		return
@@ -188,7 +190,7 @@ func (l *warmLogic) endCheck() {
 	}
 }
 
-// readList reads the list, and cancels the downloads that it no longer asks for.
+// readList reads the list, and cancels the downloads that are no longer on it.
 func (l *warmLogic) readList(ctx actor.Context, check *warmCheck) {
 	work, state := l.work(), l.state
 	state.Items, state.Obsolete = slices.Clone(state.Items), nil

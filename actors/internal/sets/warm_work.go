@@ -34,11 +34,11 @@ const (
 	warmParallel = 32
 	// warmHosts is how many hosts are checked at a time.
 	warmHosts = 16
-	// warmTries is how often a source that does not respond is asked.
+	// warmTries is the number of attempts for a source that does not respond.
 	warmTries = 3
 )
 
-// WarmEngine is what warm sets need of the engine.
+// WarmEngine is the part of the engine that warm sets need.
 type WarmEngine interface {
 	Create(ctx context.Context, spec request.Spec, start bool) (*record.Snapshot, bool, error)
 	Get(ctx context.Context, id string) (*record.Snapshot, error)
@@ -49,14 +49,14 @@ type WarmEngine interface {
 	DeleteCompletion(ctx context.Context, id string) error
 	// ReadSource returns up to limit bytes of a download's source, and its size.
 	ReadSource(ctx context.Context, spec request.Spec, limit int64) (content []byte, size int64, err error)
-	// IsCurrent reports whether the destination of a download has the content of its source.
-	// The source is nil if it was not asked.
+	// IsCurrent reports whether the destination of a download has the content of its source. The
+	// returned source is nil if the source was not queried.
 	IsCurrent(ctx context.Context, spec request.Spec, remembered *current.Remembered) (bool, *current.Source, error)
 	// RemoveResult deletes the destination of a download.
 	RemoveResult(ctx context.Context, spec *request.Spec) error
 }
 
-// warmWork is what the goroutines of a warm set do. It shares no state with the actor.
+// warmWork implements the work of a warm set's goroutines. It shares no state with the actor.
 type warmWork struct {
 	*Config
 	spec warm.Spec
@@ -67,7 +67,7 @@ type warmWork struct {
 type warmDownload struct {
 	item    int
 	request request.Spec
-	// size is that of the content in bytes, or content.UnknownSize.
+	// size is the size of the content in bytes, or content.UnknownSize.
 	size int64
 	// latest is the newest version of the item, or nil.
 	latest *warm.Version
@@ -229,7 +229,7 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload) (warm.Outcome, *e
 	return "", nil
 }
 
-// create creates downloads while wanted has not ended. It never abandons a request, because the
+// create creates downloads until the context wanted ends. It never abandons a request, because the
 // download might then appear after the set has canceled its downloads.
 func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []warmDownload) *warmCreated {
 	group := w.spec.Group

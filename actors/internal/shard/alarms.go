@@ -9,18 +9,20 @@ import (
 	"godwit/actors/internal/owner"
 )
 
-// A paused transfer may have something to do later: check the network, ask its resolver, or fail
-// at its deadline. It has no actor meanwhile: the shard wakes it. The time is recorded, so that
-// every node knows it.
+// A paused transfer may have something to do later: check the network, ask its resolver, or fail at
+// its deadline. It has no actor meanwhile, so the shard wakes it. The wake time is recorded, so
+// that every node knows it.
 //
-// A whole list may be due at the same moment. So a shard wakes one transfer after another: actors
-// for all of them would exhaust the memory, and their writes would delay the node's lease.
+// A whole list of transfers may be due at the same moment. A shard therefore wakes one transfer at
+// a time: actors for all of them would exhaust the memory, and their writes would delay the node's
+// lease.
 
 const (
-	// wakeRetryDelay is when a transfer is woken again that did nothing, for example because clocks
-	// differ.
+	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example
+	// because clocks differ.
 	wakeRetryDelay = 5 * time.Second
-	// wakeTimeout is how long a woken transfer may hold up the next one, as by asking its resolver.
+	// wakeTimeout is how long a woken transfer may delay the next one, for example by asking its
+	// resolver.
 	wakeTimeout = time.Second
 )
 
@@ -31,7 +33,7 @@ type (
 	wakeTimedOut struct{ transfer *transferRow }
 )
 
-// alarm is a timer that all transfers of a shard share, and its time.
+// alarm is a timer that all transfers of a shard share, together with its due time.
 type alarm struct {
 	timer *time.Timer
 	at    time.Time
@@ -56,7 +58,7 @@ func (a *alarm) set(ctx actor.Context, wait time.Duration, msg any) {
 type waking struct {
 	next  alarm
 	queue []*transferRow
-	// current was woken and is neither idle nor running yet; nil if there is none.
+	// current is the transfer that was woken and is neither idle nor running yet, or nil.
 	current *transferRow
 	timeout alarm
 }
@@ -105,7 +107,7 @@ func (s *shard) wakeNext(ctx actor.Context) {
 		t := w.queue[0]
 		w.queue[0] = nil
 		w.queue, t.wakeQueued = w.queue[1:], false
-		// It may have changed or gone while it was queued.
+		// The transfer may have changed or been removed while it was queued.
 		if wait, ok := s.untilWake(t); s.transfers[t.entry.ID] == t && (t.entry.Waits || ok && wait == 0) {
 			w.current = t
 			w.timeout.set(ctx, wakeTimeout, &wakeTimedOut{t})

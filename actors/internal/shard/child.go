@@ -11,22 +11,24 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// child is the actor of a record, from the view of its shard.
+// child is a shard's view of the actor of a record.
 type child struct {
 	// pid is nil while there is no actor.
 	pid *actor.PID
-	// sent is the number of the last request. An idle actor that has seen it may be stopped.
+	// sent is the number of the last request. An idle actor that has seen that request may be
+	// stopped.
 	sent int
-	// stopping: it was told to stop; held are requests that wait for that.
+	// stopping means that the actor was told to stop. held has the requests that wait until it has
+	// stopped.
 	stopping bool
 	held     []message.Held
 	// crashes counts crashes in a row.
 	crashes int
-	// fault is why there is no actor any more, nil if there can be one.
+	// fault is why no actor can be started any more, or nil.
 	fault *errcode.Error
 }
 
-// is reports whether an actor is this one.
+// is reports whether pid is this child's actor.
 func (c *child) is(pid *actor.PID) bool { return c.pid != nil && c.pid.Equal(pid) }
 
 // spawn starts the actor of a record.
@@ -53,7 +55,7 @@ func (c *child) hold(msg any, sender *actor.PID) {
 	c.held = append(c.held, message.Held{Message: msg, Sender: sender})
 }
 
-// isIdle reports whether an actor that reported to be idle got no request since.
+// isIdle reports whether an actor that reported being idle has received no request since.
 func (c *child) isIdle(ctx actor.Context, lastSeen int) bool {
 	return c.is(ctx.Sender()) && !c.stopping && c.sent == lastSeen
 }

@@ -45,16 +45,19 @@ type Index interface {
 
 // Messages between shards and their registry.
 type (
-	// Loaded reports that a shard has loaded all its transfers. Unverified: [Verified] will follow.
+	// Loaded reports that a shard has loaded all its transfers. Unverified means that a verified
+	// message will follow.
 	Loaded struct {
 		Shard      int
 		Unverified bool
 	}
 	// verified reports that a shard has read the records of all unverified summaries.
 	verified struct{ Shard int }
-	// empty reports that a shard has released everything. It still answers pending requests.
+	// empty reports that a shard has released everything. The shard still responds to pending
+	// requests.
 	empty struct{ Shard int }
-	// load makes a shard load the records with these keys, and add those that have ended.
+	// load makes a shard load the records with the given keys, and add the summaries of its ended
+	// records.
 	load struct {
 		Keys  []string
 		Ended []index.Summary

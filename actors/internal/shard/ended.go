@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A shard knows most ended records only by their summaries (see [index.Summaries]). A request
-// for one reads its record, as it does for any record without an actor.
+// A shard knows most ended records only by their summaries (see [index.Summaries]). A request for
+// such a record reads it from the store, as for any record without an actor.
 
 // verifyDelay lets the interrupted transfers of a takeover resume before ended records are read.
 const verifyDelay = 2 * time.Second
@@ -23,8 +23,8 @@ const verifyDelay = 2 * time.Second
 // recordsVerified has the records of summaries that were unverified.
 type recordsVerified struct{ records []listed }
 
-// addSummaries adds the transfers, completion groups and tasks that have ended, and starts to read
-// the records of unverified ones. It reports whether there are any of those.
+// addSummaries adds the transfers, completion groups and tasks that have ended, and starts reading
+// the records of unverified summaries. It reports whether any summary is unverified.
 func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverified bool) {
 	var ids []string
 	for i := range ended {
@@ -49,8 +49,8 @@ func (s *shard) addSummaries(ctx actor.Context, ended []index.Summary) (unverifi
 	return len(ids) > 0
 }
 
-// addEndedEntity adds an entity that needs no actor until it expires. One that has just ended gets
-// an actor, which reports the end again.
+// addEndedEntity adds an entity that needs no actor until it expires. An entity that has just ended
+// gets an actor, which reports the end again.
 func (s *shard) addEndedEntity(ctx actor.Context, summary *index.Summary) {
 	ctx.Send(s.cfg.Registry, &sets.Listed{At: summary.At})
 	r := s.findOrAdd(summary.At)
@@ -87,8 +87,9 @@ func (s *shard) onVerified(ctx actor.Context, msg *recordsVerified) {
 	ctx.Request(s.cfg.Registry, &verified{Shard: s.number})
 }
 
-// dropUnverified removes an unverified transfer whose record was read or found to be deleted.
-// Unless it was deleted, the caller adds it again. It reports whether it has removed one.
+// dropUnverified removes an unverified transfer whose record was read or found to be deleted, and
+// reports whether it removed the transfer. Unless the record was deleted, the caller adds the
+// transfer again.
 func (s *shard) dropUnverified(l listed) bool {
 	t, fault := s.transfers[l.entry.ID], l.entry.Fault
 	if t == nil || !t.unverified || fault != nil && fault.Code != errcode.NotFound && fault.Code != errcode.Quarantined {
@@ -104,13 +105,15 @@ func (s *shard) dropUnverified(l listed) bool {
 	return true
 }
 
-// known returns a transfer, and false if its record must be read before it may handle a request.
+// known returns a transfer, and false if its record must be read before the transfer may handle a
+// request.
 func (s *shard) known(id string) (*transferRow, bool) {
 	t, ok := s.transfers[id]
 	return t, ok && !t.unverified
 }
 
-// summarize keeps the summary of a transfer whose record has ended with this version, "" for none.
+// summarize keeps the summary of a transfer. version is the version of its ended record, or "" if
+// there is none.
 func (s *shard) summarize(t *transferRow, version storage.Version) {
 	if version != "" && t.fault == nil && !t.purged && t.entry.Terminal() {
 		s.cfg.Summaries.Add(index.TransferSummary(t.entry, version))
@@ -121,8 +124,8 @@ func (s *shard) forgetSummary(id string) {
 	s.cfg.Summaries.Remove(record.Address{Kind: record.KindTransfer, ID: id})
 }
 
-// summarizeEntity keeps the summary of an idle completion group or task, which has ended unless it
-// does not exist.
+// summarizeEntity keeps the summary of an idle completion group or task. An idle entity of these
+// kinds has either ended or does not exist.
 func (s *shard) summarizeEntity(r *entityRow, msg *sets.Idle) {
 	switch {
 	case msg.Absent:

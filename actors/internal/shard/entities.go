@@ -22,11 +22,11 @@ import (
 type entityRow struct {
 	child
 	at record.Address
-	// owner is another node that still owns the record; the actor waits until it has ended.
+	// owner is another node that still owns the record; the actor waits until that owner has ended.
 	owner ownership.Owner
-	// absent: it does not exist.
+	// absent means that the entity does not exist.
 	absent bool
-	// timer starts its actor when it has something to do.
+	// timer starts the entity's actor when the entity has something to do.
 	timer *time.Timer
 	// expiry is shared with the actor.
 	expiry record.Expiry
@@ -111,8 +111,8 @@ func (s *shard) refuseEntity(ctx actor.Context, sender *actor.PID, err *errcode.
 	}
 }
 
-// onEntityOwned makes an entity wait until the previous owner of its record has ended: until then
-// that node may answer members, or run a task, without writing.
+// onEntityOwned makes an entity wait until the previous owner of its record has ended, because
+// until then that node may respond to members, or run a task, without writing.
 func (s *shard) onEntityOwned(ctx actor.Context, msg *sets.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.owner = msg.Owner
@@ -190,8 +190,8 @@ func (s *shard) entityEnded(ctx actor.Context, pid *actor.PID) bool {
 	return false
 }
 
-// superviseEntity handles a panic: the actor restarts from its record after a growing delay, and
-// is given up after owner.CrashLimit.
+// superviseEntity handles a panic. The actor restarts from its record after a growing delay, and is
+// abandoned after owner.CrashLimit crashes.
 func (s *shard) superviseEntity(sup actor.Supervisor, child *actor.PID, reason any) bool {
 	for _, r := range s.entities {
 		if !r.is(child) {
@@ -208,8 +208,8 @@ func (s *shard) superviseEntity(sup actor.Supervisor, child *actor.PID, reason a
 	return false
 }
 
-// stopEntities stops all entities after their pending messages, which would not be answered
-// otherwise.
+// stopEntities stops all entities after their pending messages, which would otherwise get no
+// response.
 func (s *shard) stopEntities(ctx actor.Context) {
 	for _, r := range s.entities {
 		r.schedule(ctx, time.Time{})

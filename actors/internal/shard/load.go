@@ -19,17 +19,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// rereadDelay is when records of another owner are checked again.
+// rereadDelay is the delay before records of another owner are checked again.
 const rereadDelay = time.Second
 
-// turnGrace is how long a member of a transfer group keeps its turn after its node has ended,
-// without asking the group, whose node may have ended too. Later the group may be closed by its
-// timetable.
+// turnGrace is how long a member of a transfer group keeps its turn after its node has ended.
+// During that time the member does not ask the group, whose node may have ended too. After that
+// time, the group's schedule may have closed the group.
 const turnGrace = 30 * time.Second
 
 type (
-	// listed is an entry from a record, with the other owner that still has it, or nil. mayResume:
-	// it need not wait any more.
+	// listed is an entry from a record, with the other owner that still has the record, or nil.
+	// mayResume means that the transfer no longer needs to wait.
 	listed struct {
 		entry     index.Entry
 		owner     *ownership.Owner
@@ -204,7 +204,7 @@ func (s *shard) applyRecord(ctx actor.Context, t *transferRow, l listed) {
 }
 
 // reportEndAgain reports the end of a transfer to its completion group, because the node that
-// recorded it may have ended before it reported it. The group finds older ends by itself.
+// recorded the end may have stopped before reporting it. The group discovers older ends on its own.
 func (s *shard) reportEndAgain(e *index.Entry) {
 	if e.Terminal() && e.CompletionGroup() != "" && e.Fault == nil && time.Since(e.Finished()) < 2*sets.MemberCheckInterval {
 		s.reportToCompletion(e.CompletionGroup(), e.ID, e.Phase())
@@ -241,7 +241,7 @@ func (s *shard) onOwnersDue(ctx actor.Context) {
 	})
 }
 
-// onOwnersEnded reads records again whose owners have ended, because they may have changed.
+// onOwnersEnded rereads the records whose owners have ended, because the records may have changed.
 func (s *shard) onOwnersEnded(ctx actor.Context, msg *ownersEnded) {
 	var ids []string
 	for id, t := range s.transfers {

@@ -10,9 +10,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A shard may be asked for a transfer that exists but that it does not know, because another node
-// accepted it while both believed to own the shard. So the record is read before a request is
-// refused. (Entities need not do this: each request for one reads its record if it has no actor.)
+// A shard may get a request for an existing transfer that it does not know, because another node
+// accepted the transfer while both nodes believed that they owned the shard. The shard therefore
+// reads the record before it refuses a request. (Entities do not need this: every request for an
+// entity without an actor reads its record.)
 
 // lookedUp is the result of reading the record of an unknown transfer.
 type lookedUp struct {
@@ -20,8 +21,8 @@ type lookedUp struct {
 	record listed
 }
 
-// failed returns why there is no transfer, or nil. One with an invalid record exists, and is shown
-// as failed.
+// failed returns why there is no transfer, or nil. A transfer with an invalid record exists, and is
+// shown as failed.
 func (m *lookedUp) failed() *errcode.Error {
 	if fault := m.record.entry.Fault; fault != nil && fault.Code != errcode.Quarantined {
 		return fault
@@ -43,7 +44,7 @@ func (s *shard) lookUp(ctx actor.Context, id string, msg any, sender *actor.PID)
 	s.scope.Go(ctx, func(c context.Context) any { return &lookedUp{id: id, record: s.readOnce(c, id)} })
 }
 
-// readOnce reads a record without retries: the caller can ask again.
+// readOnce reads a record without retries, because the caller can repeat its request.
 func (s *shard) readOnce(ctx context.Context, id string) listed {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()

@@ -18,9 +18,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A transfer is a member of a completion group if its own record has the group and then the
-// group's record has the transfer. The creation of a transfer is answered only after both are
-// written.
+// A transfer becomes a member of a completion group in two writes: first its own record names the
+// group, and then the group's record names the transfer. The request that creates a transfer gets
+// its response only after both writes.
 
 type (
 	// joined is the result of joining a completion group.
@@ -70,8 +70,8 @@ func (s *shard) join(ctx actor.Context, t *transferRow) {
 	})
 }
 
-// onJoined starts a member, rejects a transfer that the group refused, or tries again if the
-// outcome is unknown.
+// onJoined starts a member, rejects a transfer that the group refused, or retries if the outcome is
+// unknown.
 func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 	t, ok := s.transfers[msg.id]
 	if !ok {
@@ -80,7 +80,7 @@ func (s *shard) onJoined(ctx actor.Context, msg *joined) {
 	t.joining = false
 	switch {
 	case t.entry.CompletionGroup() != msg.completion:
-		// It was moved to another group meanwhile.
+		// The transfer was moved to a different group meanwhile.
 		s.joinIfNeeded(ctx, t)
 	case msg.err == nil:
 		t.edit().Joined = true
@@ -108,7 +108,7 @@ func (s *shard) joinIfNeeded(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// accept answers the creator of a transfer, and handles held requests.
+// accept responds to the creator of a transfer, and handles held requests.
 func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	t.adding = false
 	if t.creator != nil {
@@ -120,8 +120,8 @@ func (s *shard) accept(ctx actor.Context, t *transferRow) {
 	s.deliverHeld(ctx, t)
 }
 
-// createdTwice holds a second creation of a transfer until its group has answered; false if that
-// is not necessary.
+// createdTwice holds a second request to create a transfer until its group has responded. It
+// returns false if the request need not be held.
 func (s *shard) createdTwice(ctx actor.Context, t *transferRow, msg *message.Create, sender *actor.PID) bool {
 	if t.writing || t.otherOwner != nil || t.entry.Joined || t.entry.Terminal() || t.adding {
 		return false
@@ -157,8 +157,8 @@ func (s *shard) deliverHeld(ctx actor.Context, t *transferRow) {
 	s.maybeLeave(ctx)
 }
 
-// rejectMember handles a transfer that its completion group has refused: a new one is deleted,
-// another leaves the group.
+// rejectMember handles a transfer that its completion group has refused. A new transfer is deleted,
+// and an existing transfer leaves the group.
 func (s *shard) rejectMember(ctx actor.Context, t *transferRow, why *errcode.Error) {
 	if t.creator == nil {
 		var ev transfer.Event = transfer.Cancel{By: "godwit", Reason: "its completion group was enabled before it was accepted"}
@@ -198,14 +198,14 @@ func (s *shard) onMemberRejected(ctx actor.Context, msg *memberRejected) {
 	s.maybeLeave(ctx)
 }
 
-// reportToCompletion reports the phase of a member to its completion group. If the message is
-// lost, the group finds it out by itself.
+// reportToCompletion reports the phase of a member to its completion group. If the message is lost,
+// the group discovers the phase on its own.
 func (s *shard) reportToCompletion(completion, id string, phase transfer.Phase) {
 	panics.Go(s.scope, func() {
 		c, cancel := context.WithTimeout(s.scope, sets.AskTimeout)
 		defer cancel()
 		call := &clusterpb.MemberCall{Id: id, Status: string(phase)}
-		// Refused by a group that is not there any more.
+		// A group that no longer exists refuses the report.
 		if err := sets.Ask(c, s.cfg.Sets.Cluster, record.Address{Kind: record.KindCompletion, ID: completion}, message.OpMember, call, nil); err == nil {
 			s.cfg.Sets.Reached(sets.PointMemberReported)
 		}

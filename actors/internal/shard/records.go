@@ -16,7 +16,7 @@ import (
 	"godwit/transfer"
 )
 
-// onCreate records a new transfer. The request is answered after the record is written.
+// onCreate records a new transfer. The response is sent after the record is written.
 func (s *shard) onCreate(ctx actor.Context, msg *message.Create) { s.create(ctx, msg, ctx.Sender()) }
 
 func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID) {
@@ -51,7 +51,7 @@ func (s *shard) create(ctx actor.Context, msg *message.Create, sender *actor.PID
 type recordWritten struct {
 	id  string
 	rec *record.Transfer
-	// answer is the answer to the creator.
+	// answer is the response to the creator.
 	answer *message.Result
 	err    error
 }
@@ -70,8 +70,8 @@ func (s *shard) write(ctx context.Context, rec *record.Transfer, state *transfer
 	return nil
 }
 
-// onWritten answers the creator. If another node has created the record meanwhile, that one
-// counts.
+// onWritten responds to the creator. If another node has created the record meanwhile, that record
+// takes precedence.
 func (s *shard) onWritten(ctx actor.Context, msg *recordWritten) {
 	t := s.transfers[msg.id]
 	waiting := t.held
@@ -121,7 +121,7 @@ func (s *shard) notCreated(t *transferRow) {
 }
 
 // maxCachedRecords is how many new records a shard keeps in memory, so that a transfer that runs
-// at once need not read its record.
+// immediately need not read its record.
 const maxCachedRecords = 2
 
 func (s *shard) cacheRecord(t *transferRow, created *job.Created) {
@@ -140,7 +140,7 @@ func (s *shard) takeCachedRecord(t *transferRow) *job.Created {
 	return created
 }
 
-// createdMember joins a new transfer to its completion group before the creator is answered.
+// createdMember adds a new transfer to its completion group before the creator gets a response.
 func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWritten) {
 	s.cfg.Index.Put(t.entry)
 	t.creator = &creator{to: t.held[0].Sender, answer: msg.answer, rec: msg.rec}
@@ -148,7 +148,7 @@ func (s *shard) createdMember(ctx actor.Context, t *transferRow, msg *recordWrit
 	s.join(ctx, t)
 }
 
-// onGet answers from the running actor, or from the record without starting one.
+// onGet responds from the running actor, or from the record without starting an actor.
 func (s *shard) onGet(ctx actor.Context, msg *message.Get) {
 	t, ok := s.known(msg.ID)
 	if !ok {
@@ -198,8 +198,8 @@ type endRead struct {
 	result *message.Result
 }
 
-// onEndRead forwards the request to the transfer's actor if it is running: the end must not be
-// shown before its destination is free.
+// onEndRead forwards the request to the transfer's actor if the actor is running, because the end
+// must not be shown before the destination is free.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	if t := s.transfers[msg.get.ID]; t != nil && t.pid != nil && !t.stopping && !t.restarting {
 		s.deliver(ctx, t, msg.get, ctx.Sender())
@@ -208,8 +208,8 @@ func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	ctx.Respond(msg.result)
 }
 
-// snapshotOf returns a transfer without an actor. One that waits here belongs to this node,
-// whoever wrote its record: it is claimed when it runs.
+// snapshotOf returns the snapshot of a transfer without an actor. A transfer that waits here
+// belongs to this node regardless of who wrote its record, and is claimed when it runs.
 func (s *shard) snapshotOf(ctx context.Context, id string, ours bool) *message.Result {
 	var res *message.Result
 	if err := panics.Call(ctx, func() error { res = s.readSnapshot(ctx, id, ours); return nil }); err != nil {
@@ -231,7 +231,8 @@ func (s *shard) readSnapshot(ctx context.Context, id string, ours bool) *message
 	snap.Node = s.cfg.Self.Node
 	switch phase := snap.State.Phase; {
 	case s.cfg.OnDemand && rec.Envelope.GetOwner().GetIncarnation() != s.cfg.Self.Incarnation:
-		// Show the state that it will have when a command needs it; until then nothing is written.
+		// Show the state that the transfer will have when a command needs it; until then nothing is
+		// written.
 		if phase == transfer.PhaseCompleting { // shown as paused too: a command must resume it
 			snap.State.Phase = transfer.PhaseRunning
 		}

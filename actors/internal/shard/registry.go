@@ -18,16 +18,16 @@ import (
 	"godwit/transfer"
 )
 
-// registry runs the shards of this node, and has what concerns several shards: the order of lists,
-// and which transfer writes to which destination.
+// registry runs the shards of this node. It holds the state that spans several shards: the order of
+// lists, and which transfer writes to which destination.
 type registry struct {
 	cfg *RegistryConfig
 	// self is this incarnation of the node, shardConfig the configuration of its shards.
 	self        ownership.Owner
 	shardConfig *Config
 	topology    placement.Topology
-	// keeper acquires and releases shards until keeping ends; it is nil while the node is fenced,
-	// and without a cluster. complete: this node has all its shards.
+	// keeper acquires and releases shards until the scope keeping ends. It is nil while the node is
+	// fenced, and without a cluster. complete means that this node has all its shards.
 	keeper   *ownership.Keeper
 	keeping  *owner.Scope
 	complete bool
@@ -52,9 +52,9 @@ type registry struct {
 	held        []message.Held
 	// index has all transfers of this node.
 	index *index.Index
-	// summaries has its ended records, or is nil.
+	// summaries has the ended records of this node, or is nil.
 	summaries *index.Summaries
-	// stopWaiters are answered when all shards have stopped.
+	// stopWaiters get a response when all shards have stopped.
 	stopWaiters []*actor.PID
 	fenced      bool
 	stopping    bool
@@ -62,18 +62,18 @@ type registry struct {
 
 // Requests to the registry itself.
 type (
-	// AwaitLoaded is answered when all shards of this node are loaded.
+	// AwaitLoaded gets a response when all shards of this node are loaded.
 	AwaitLoaded struct{}
-	// AwaitRecords is answered when the records are read that a query concerns.
+	// AwaitRecords gets a response when the records that a query needs have been read.
 	AwaitRecords struct{ Query index.Query }
-	// loaded answers both.
+	// loaded is the response to AwaitLoaded and AwaitRecords.
 	loaded struct{}
-	// allStopped answers message.StopAll.
+	// allStopped is the response to message.StopAll.
 	allStopped struct{}
-	// Status is answered with a clusterpb.StatusResult. It counts the transfers of one namespace, or of
-	// all if Namespace is "".
+	// Status requests a clusterpb.StatusResult. It counts the transfers of one namespace, or of all
+	// if Namespace is "".
 	Status struct{ Namespace string }
-	// FindSummaries is answered with the *index.Summaries of this incarnation.
+	// FindSummaries requests the *index.Summaries of this incarnation.
 	FindSummaries struct{}
 )
 
@@ -175,7 +175,8 @@ func (r *registry) onAwaitLoaded(ctx actor.Context) {
 	r.answerLoaded(ctx)
 }
 
-// forward sends a request to the shard of its transfer; false if this node does not have it.
+// forward sends a request to the shard of its transfer. It returns false if this node does not have
+// the shard.
 func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 	run := r.shards[record.ShardOf(msg.TransferID())]
 	if run == nil || run.state < shardReady || run.state == shardEnding {
@@ -207,8 +208,8 @@ func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 	}
 }
 
-// onCommand refuses to retry a failed transfer whose destination has another writer now. Otherwise
-// the transfer gets the destination.
+// onCommand refuses to retry a failed transfer whose destination now has a different writer.
+// Otherwise the transfer gets the destination.
 func (r *registry) onCommand(ctx actor.Context, msg *message.Command) {
 	_, retry := msg.Event.(transfer.Retry)
 	if e := r.index.Entry(msg.ID); e != nil && retry && e.Terminal() {
@@ -220,7 +221,7 @@ func (r *registry) onCommand(ctx actor.Context, msg *message.Command) {
 	r.forward(ctx, msg)
 }
 
-// onLeaseLost stops all work at once: without a lease nothing may be written.
+// onLeaseLost stops all work immediately, because nothing may be written without a lease.
 func (r *registry) onLeaseLost(ctx actor.Context) {
 	if r.fenced {
 		return

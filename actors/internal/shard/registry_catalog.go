@@ -12,7 +12,8 @@ import (
 type (
 	// List requests entries in order.
 	List struct{ Query index.Query }
-	// Listed answers List; Shards are the shards of the entries. Next is nil if there are no more.
+	// Listed is the response to List. Shards has the shards of the entries. Next is nil if there
+	// are no more entries.
 	Listed struct {
 		Entries []*index.Entry
 		Next    *index.Cursor
@@ -20,8 +21,8 @@ type (
 	}
 )
 
-// askWriter delays a request if another transfer writes to its destination. It asks the shard of
-// that transfer, because its end is shown before the registry is told.
+// askWriter delays a request if another transfer writes to its destination. It asks that transfer's
+// shard, because the end of a transfer becomes visible before the registry learns of it.
 func (r *registry) askWriter(ctx actor.Context, op, destination string, request message.ForTransfer) bool {
 	writer := r.index.Writer(destination)
 	if writer == "" || writer == request.TransferID() {
@@ -47,8 +48,8 @@ func (r *registry) onWriterGone(ctx actor.Context, msg *writerGone) {
 	}
 }
 
-// onList answers with the transfers of this node and their shards, so that the caller knows which
-// are missing.
+// onList responds with the transfers of this node and their shards, so that the caller knows which
+// shards are missing.
 func (r *registry) onList(ctx actor.Context, msg *List) {
 	out := &Listed{Shards: r.loadedShards()}
 	out.Entries, out.Next = r.list(&msg.Query)

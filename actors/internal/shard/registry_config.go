@@ -15,7 +15,7 @@ import (
 
 // RegistryConfig is the configuration of a registry.
 type RegistryConfig struct {
-	// Self is the first incarnation of this node; Alone: it has no cluster.
+	// Self is the first incarnation of this node. Alone means that the node has no cluster.
 	Self    ownership.Owner
 	Alone   bool
 	Records *record.Store
@@ -34,8 +34,8 @@ type RegistryConfig struct {
 	Shards func(self ownership.Owner, registry *actor.PID) *Config
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
-	// HandoverGrace is how long transfers may finish their parts when the node stops,
-	// RebalanceGrace when it continues to run.
+	// HandoverGrace is how long transfers get to finish their parts when the node stops.
+	// RebalanceGrace applies instead when the node keeps running.
 	HandoverGrace, RebalanceGrace time.Duration
 	// Failed is called when the node cannot continue.
 	Failed func(error)

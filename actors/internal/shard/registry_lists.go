@@ -5,8 +5,8 @@ import (
 	"godwit/actors/record"
 )
 
-// maxExamined is how many entries are examined for one request. A search continues with the next
-// request, so that others are not delayed.
+// maxExamined is how many entries are examined for one request. A search resumes with the next
+// request, so that other requests are not delayed.
 const maxExamined = 5000
 
 // isLoaded reports whether this node knows all transfers of a shard.

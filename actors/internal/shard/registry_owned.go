@@ -100,8 +100,8 @@ func (r *registry) applyOrders(ctx actor.Context, o *ownership.Orders) {
 	r.begin(ctx, o.Begin)
 }
 
-// begin loads new shards of this node. If the earlier actor of a shard has not ended, it waits for
-// that.
+// begin loads new shards of this node. If the previous actor of a shard has not ended, begin waits
+// for it.
 func (r *registry) begin(ctx actor.Context, shards []int) {
 	var free []int
 	for _, n := range shards {
@@ -117,7 +117,7 @@ func (r *registry) begin(ctx actor.Context, shards []int) {
 	r.load(ctx)
 }
 
-// stopShard stops a shard at once, because another node owns it.
+// stopShard stops a shard immediately, because another node owns it.
 func (r *registry) stopShard(ctx actor.Context, n int) {
 	run := r.shards[n]
 	if run == nil {
@@ -145,8 +145,8 @@ func (r *registry) ended(ctx actor.Context, n int, run *shardRow) {
 	}
 }
 
-// prioritizeInterrupted reads from the leases of members that have just ended which transfers they
-// were running: the shards of these are loaded first.
+// prioritizeInterrupted reads the leases of members that have just ended, to learn which transfers
+// they were running. The shards of those transfers are loaded first.
 func (r *registry) prioritizeInterrupted(ctx actor.Context, before *placement.Topology) {
 	for _, old := range before.Others(r.self.Node) {
 		if now := r.topology.Member(old.Name); now != nil && now.Serves() && now.Incarnation == old.Incarnation {

@@ -27,8 +27,8 @@ func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) 
 	return r.RecordStore.Get(ctx, key)
 }
 
-// TestLoadedFromAnEarlierActor has shards report that they are loaded, by actors from before the
-// lease was lost, while the new ones wait for their permits to load.
+// TestLoadedFromAnEarlierActor has shard actors from before the loss of the lease report that they
+// are loaded, while the new actors wait for their permits to load.
 func TestLoadedFromAnEarlierActor(t *testing.T) {
 	inRegistryWith(t, nil, func(w *testFixture) {
 		const transfers = 300

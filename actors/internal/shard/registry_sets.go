@@ -16,14 +16,15 @@ import (
 // Groups and tasks in the registry, and members of groups.
 
 type (
-	// ListEntities requests the groups or tasks of a namespace and a kind after an id, up to Limit and one more.
+	// ListEntities requests up to Limit+1 groups or tasks of a namespace and a kind, starting after
+	// an id.
 	ListEntities struct {
 		Namespace string
 		Kind      record.Kind
 		After     string
 		Limit     int
 	}
-	// ListedEntities answers ListEntities for some shards.
+	// ListedEntities is the response to ListEntities for some shards.
 	ListedEntities struct {
 		IDs    []string
 		Shards index.ShardSet
@@ -34,7 +35,8 @@ type (
 		After string
 		Limit int
 	}
-	// FoundMembers answers Members for some shards. Next is the After of the next page, "" for none.
+	// FoundMembers is the response to Members for some shards. Next is the After value for the next
+	// page, "" for none.
 	FoundMembers struct {
 		Members []message.Member
 		Next    string

@@ -22,15 +22,15 @@ const parallelVerifications = 16
 type shardState int
 
 const (
-	// shardListing: its keys are being listed.
+	// shardListing means that the shard's keys are being listed.
 	shardListing shardState = iota
-	// shardLoading: it waits for a permit, or loads its records.
+	// shardLoading means that the shard waits for a permit, or is loading its records.
 	shardLoading
-	// shardReady: it knows all its transfers.
+	// shardReady means that the shard knows all its transfers.
 	shardReady
-	// shardLeaving: it releases its transfers, and still answers requests.
+	// shardLeaving means that the shard is releasing its transfers, and still responds to requests.
 	shardLeaving
-	// shardEnding: it has released everything, and gets no more messages.
+	// shardEnding means that the shard has released everything, and gets no more messages.
 	shardEnding
 )
 
@@ -39,24 +39,25 @@ type shardRow struct {
 	state shardState
 	// pid is nil if the shard has no records and was not needed yet.
 	pid *actor.PID
-	// listing is the number of the first listing that is valid for this shard; keys are those
-	// whose records are not loaded yet.
+	// listing is the number of the first listing that is valid for this shard. keys has the keys of
+	// the records that are not loaded yet.
 	listing int
 	keys    []string
-	// ended are the summaries that replace the other records. unverified: some may be outdated.
+	// ended has the summaries that replace the other records. unverified means that some of them
+	// may be outdated.
 	ended      []index.Summary
 	unverified bool
-	// unread are the keys of records that are only read when they are needed; readsRest: they are
-	// being read.
+	// unread has the keys of records that are read only on demand. readsRest means that those
+	// records are being read.
 	unread    []string
 	readsRest bool
 	// gained is when this node acquired the shard.
 	gained time.Time
-	// finish is the number of the orders to release the shard, 0 for none; restart: the node has
-	// acquired it again, and starts it when its actor has ended.
+	// finish is the number of the orders to release the shard, 0 for none. restart means that the
+	// node has acquired the shard again, and starts it once its actor has ended.
 	finish  uint64
 	restart bool
-	// permitted: it has a permit and loads its records.
+	// permitted means that the shard has a permit and is loading its records.
 	permitted bool
 	entities  map[record.Address]struct{}
 }
@@ -76,8 +77,8 @@ func (r *registry) releaseShard(ctx actor.Context, n int) {
 	ctx.Send(run.pid, r.stopRequest())
 }
 
-// onShardEmpty stops the actor of a shard after it has handled all its messages: otherwise some
-// would never be answered.
+// onShardEmpty stops the actor of a shard after it has handled all its messages. Otherwise some
+// requests would never get a response.
 func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
 	if run := r.shards[msg.Shard]; run != nil && run.isRunBy(ctx.Sender()) {
 		run.state = shardEnding
@@ -85,8 +86,8 @@ func (r *registry) onShardEmpty(ctx actor.Context, msg *empty) {
 	}
 }
 
-// isRunBy reports whether an actor is that of the shard, which has none while it waits for its
-// permit to load. Others may still be stopping.
+// isRunBy reports whether pid is the shard's current actor. A shard has no actor while it waits for
+// its permit to load, and earlier actors may still be stopping.
 func (run *shardRow) isRunBy(pid *actor.PID) bool { return run.pid != nil && run.pid.Equal(pid) }
 
 // stopRequest returns the request that releases a shard. Transfers have more time to finish their parts
@@ -98,7 +99,7 @@ func (r *registry) stopRequest() *message.StopAll {
 	return &message.StopAll{Grace: r.cfg.RebalanceGrace, NodeStays: true}
 }
 
-// load starts to load shards. Those with interrupted transfers do not wait for others.
+// load starts loading shards. Shards with interrupted transfers do not wait for other shards.
 func (r *registry) load(ctx actor.Context) {
 	waiting := r.loading[:0]
 	for _, n := range r.loading {
@@ -193,7 +194,7 @@ func (r *registry) onTerminated(ctx actor.Context, msg *actor.Terminated) {
 }
 
 // HandleFailure supervises the shards. A shard that panics has lost its transfers, so the node
-// stops. The next one loads them from the records.
+// stops. The next node loads the transfers from their records.
 func (r *registry) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
 	sup.StopChildren(child)
 	r.cfg.Failed(errcode.Errorf(errcode.Internal, "shard %s failed: %v", child.Id, reason))

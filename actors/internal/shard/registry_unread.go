@@ -12,14 +12,15 @@ import (
 	"godwit/actors/record"
 )
 
-// A node that runs for one command should not read thousands of old records first. Those in
-// [Config.Ended] are only read when a request concerns their shard.
+// A node that runs for one command should not have to read thousands of old records first. The
+// records in [Config.Ended] are read only when a request concerns their shard.
 
-// readOverdue reads the records of transfers that must be deleted. Most commands have ended
-// before.
+// readOverdue reads the records of transfers that must be deleted. Most commands exit before it is
+// sent.
 type readOverdue struct{}
 
-// overdueDelay is the time until the first readOverdue, overdueInterval that between two.
+// overdueDelay is the time until the first readOverdue, and overdueInterval is the time between two
+// of them.
 const (
 	overdueDelay    = time.Second
 	overdueInterval = time.Hour
@@ -37,7 +38,8 @@ func (r *registry) leaveUnread(run *shardRow, keys []string) (rest []string) {
 	return rest
 }
 
-// awaitUnread holds a request until the records that it needs are read; false if they are.
+// awaitUnread holds a request until the records that it needs are read. It returns false if they
+// have already been read.
 func (r *registry) awaitUnread(ctx actor.Context) bool {
 	var shards []int
 	switch msg := ctx.Message().(type) {
@@ -118,8 +120,9 @@ func (r *registry) expired(finished time.Time) bool {
 	return !finished.IsZero() && time.Since(finished) > r.shardConfig.Sets.Retention.Period
 }
 
-// FindExpired requests the ids of transfers that must be deleted, as a []string: at least so many, if
-// there are. They are in few shards, so that few records must be read.
+// FindExpired requests the ids of transfers that must be deleted. The response is a []string with
+// at least AtLeast ids, if that many exist. The ids come from few shards, so that few records must
+// be read.
 type FindExpired struct{ AtLeast int }
 
 func (r *registry) onFindExpired(ctx actor.Context, msg *FindExpired) {

@@ -44,7 +44,7 @@ func TestUnread(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		ask func(w *testFixture) []string
-		// want are the ids in the answer, most is how many records may be read for it.
+		// want has the ids in the response, and most is how many records may be read for it.
 		want []string
 		most int32
 	}{

@@ -12,15 +12,15 @@ import (
 	"godwit/transfer"
 )
 
-// Ended transfers are kept for Config.Retention, so that users can see their result, and then
-// deleted: by sweeps, and by brief nodes when they stop.
+// Ended transfers are kept for Config.Retention, so that users can see their result. They are then
+// deleted by sweeps, and by short-lived nodes when they stop.
 
-// Limits for deletion, so that a node that was down for long does not overload its store:
-// transfers per sweep, and the time between sweeps.
+// These constants limit the transfers per sweep and the time between sweeps, so that a node that
+// was down for a long time does not overload its store with deletions.
 const (
 	maxSweep         = 16
 	minSweepInterval = time.Second
-	// sweepRetryDelay is when transfers are checked again that should be deleted.
+	// sweepRetryDelay is the delay before transfers that should be deleted are checked again.
 	sweepRetryDelay = time.Minute
 )
 
@@ -61,7 +61,7 @@ func (s *shard) scheduleExpiry(ctx actor.Context, t *transferRow) {
 	}
 }
 
-// due returns until when an ended transfer is kept.
+// due returns the time until which an ended transfer is kept.
 func (t *transferRow) due(now time.Time, k record.Retention) time.Time {
 	if t.expiry == nil {
 		t.expiry = &record.Expiry{}

@@ -32,7 +32,7 @@ type shard struct {
 	entities map[record.Address]*entityRow
 	// lookups are requests for transfers whose records are being read, by id.
 	lookups map[string][]message.Held
-	// ownerCheckScheduled: a check is scheduled whether other owners have ended.
+	// ownerCheckScheduled means that a check for ended owners is scheduled.
 	ownerCheckScheduled bool
 	// began is when this node acquired the shard.
 	began time.Time
@@ -43,11 +43,12 @@ type shard struct {
 	spawned int
 	// leaving: the shard is being released or stopped, and starts nothing new.
 	leaving bool
-	// postponedStop is the request to leave while the transfers have not been told yet; see stopTransfers.
+	// postponedStop is the request to leave, until it is passed on to the transfers; see
+	// stopTransfers.
 	postponedStop *message.StopAll
-	// cachedRecords counts the transfers with created.
+	// cachedRecords counts the transfers whose created field is set.
 	cachedRecords int
-	// reports is the number of the last report to a transfer group, for their order.
+	// reports is the sequence number of the last report to a transfer group.
 	reports uint64
 }
 
@@ -55,12 +56,13 @@ type shard struct {
 // are behind pointers.
 type transferRow struct {
 	child
-	// entry is shared with the index, so it is never changed but replaced, see edit.
+	// entry is shared with the index, so it is replaced instead of modified; see edit.
 	entry *index.Entry
 	// otherOwner still owns the record although this node has the shard, nil if there is none; see
 	// [ownership.Claims].
 	otherOwner *ownership.Owner
-	// created is the record after its creation, so that it need not be read until an actor has it.
+	// created caches the record from its creation until an actor takes it, so that the record need
+	// not be read.
 	created *job.Created
 	// interrupted is the record of a transfer that was running on its last node, until it has an actor.
 	interrupted *recentRecord
@@ -68,28 +70,29 @@ type transferRow struct {
 	creator *creator
 	// crashed is the time of the actor's last crash, or nil.
 	crashed *time.Time
-	// report cancels the last report to its group, when there is a newer one.
+	// report cancels the last report to the transfer's group. It is called when there is a newer
+	// report.
 	report context.CancelFunc
-	// followed is when a client last followed it. It is shared with the actor.
+	// followed is when a client last followed the transfer. It is shared with the actor.
 	followed atomic.Pointer[time.Time]
-	// expiry is until when it is kept after its end; see due.
+	// expiry is the time until which the transfer is kept after its end; see due.
 	expiry *record.Expiry
 
-	// writing: its record is being created, and requests are held.
+	// writing means that the record is being created, and requests are held.
 	writing bool
-	// joining: its completion group is being asked to accept it; adding: it existed before it was
-	// added to the group.
+	// joining means that the completion group is being asked to accept the transfer. adding means
+	// that the transfer existed before it was added to the group.
 	joining, adding bool
-	// restarting: its actor has crashed and is about to be restarted.
+	// restarting means that the actor has crashed and is about to be restarted.
 	restarting bool
-	// retried: a retry was requested, and its actor may not have handled it yet.
+	// retried means that a retry was requested, and the actor may not have handled it yet.
 	retried bool
-	// wakeQueued: it is in the queue of transfers to wake.
+	// wakeQueued means that the transfer is in the queue of transfers to wake.
 	wakeQueued bool
-	// purged: its record is deleted, and it is removed when its actor has ended.
+	// purged means that the record is deleted. The row is removed when the actor has ended.
 	purged bool
-	// unverified: its entry is from a summary that may be outdated, so it gets no actor until its
-	// record was read.
+	// unverified means that the entry is from a summary that may be outdated, so the transfer gets
+	// no actor until its record has been read.
 	unverified bool
 }
 
@@ -100,7 +103,7 @@ func (t *transferRow) edit() *index.Entry {
 	return t.entry
 }
 
-// creator is the request that created a transfer, and its answer.
+// creator is the request that created a transfer, and its response.
 type creator struct {
 	to     *actor.PID
 	answer *message.Result
@@ -177,7 +180,7 @@ func (s *shard) onStarted(ctx actor.Context) {
 	s.scope = s.cfg.NewScope()
 }
 
-// onStopping answers all requests and withdraws those for slots.
+// onStopping responds to all requests, and withdraws the requests for slots.
 func (s *shard) onStopping(ctx actor.Context) {
 	s.scope.Stop()
 	s.sweeping.stop()
@@ -205,8 +208,8 @@ func (s *shard) releaseAll(ctx actor.Context) {
 	ctx.Send(s.cfg.Admission, &admission.ReleaseAll{ReplyTo: ctx.Self(), IDs: slices.Collect(maps.Keys(s.transfers))})
 }
 
-// activate runs the transfer's actor, for a request if there is one; a record just created
-// is handed over.
+// activate starts the transfer's actor, and passes it the request, if any. A newly created record
+// is handed to the actor.
 func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Held) {
 	if t.pid != nil || s.leaving || t.otherOwner != nil || t.fault != nil {
 		return
@@ -222,7 +225,7 @@ func (s *shard) activate(ctx actor.Context, t *transferRow, request *message.Hel
 	})
 }
 
-// deliver hands a request to the transfer's actor, which is started if need be.
+// deliver passes a request to the transfer's actor, starting the actor if necessary.
 func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
 	t.retried = t.retried || isRetry(msg)
 	if t.writing || t.stopping {
@@ -239,7 +242,8 @@ func (s *shard) deliver(ctx actor.Context, t *transferRow, msg any, sender *acto
 	}
 }
 
-// refuse answers what cannot be delivered; a slot is given back.
+// refuse responds to a message that cannot be delivered. If the message grants a slot, the slot is
+// released.
 func (s *shard) refuse(ctx actor.Context, t *transferRow, msg any, sender *actor.PID) {
 	if _, ok := msg.(*admission.Granted); ok {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
@@ -302,8 +306,8 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	case t.entry.CompletionGroup() != "":
 		t.entry.Joined, t.adding = false, true
 	}
-	// What runs goes on in another group, as one that has its turn there, until that
-	// group takes it back.
+	// A running transfer that moves to a different group keeps running with a turn there, until
+	// that group revokes the turn.
 	t.entry.Turn = before.Turn
 	if before.Group() != t.entry.Group() {
 		t.entry.Turn = t.entry.Group() != "" && t.entry.Runs()
@@ -339,7 +343,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
 	t, ok := s.transfers[msg.ID]
 	if ok && t.entry.Turn && !t.entry.WantsSlot {
-		// Only now everything in flight has ended.
+		// All work in flight has ended only at this point.
 		s.reportToGroup(ctx, t)
 	}
 	if !ok || !t.isIdle(ctx, msg.LastSeen) {
@@ -355,7 +359,7 @@ func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
 }
 
 // onLost stops an actor that cannot continue. If its record is invalid, the transfer is shown as
-// failed; if another node owns it, it is checked again later.
+// failed; if another node owns the record, the record is checked again later.
 func (s *shard) onLost(ctx actor.Context, msg *job.Lost) {
 	t, ok := s.transfers[msg.ID]
 	if !ok || t.pid == nil {

@@ -30,7 +30,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// parent replaces what a shard reports to: registry, admission and groups.
+// parent stands in for the actors that a shard reports to: the registry, admission and groups.
 type parent struct {
 	mu sync.Mutex
 	reports
@@ -191,8 +191,8 @@ func TestLoad(t *testing.T) {
 	})
 }
 
-// TestTurnKept: a member with a turn fails and requests it again when the backoff is over already:
-// it runs.
+// TestTurnKept has a member with a turn fail, and request its turn again after the backoff is
+// already over. The member must run.
 func TestTurnKept(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		w.write(request.Spec{ID: "a", Group: "q"}, transfer.PhaseQueued, "dead")
@@ -209,7 +209,7 @@ func TestTurnKept(t *testing.T) {
 	})
 }
 
-// TestCreate: a creation is answered once it is recorded.
+// TestCreate checks that a creation gets its response once it is recorded.
 func TestCreate(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		state := actorstest.Transfer(request.Spec{ID: "a"}, transfer.PhaseIdle)
@@ -222,7 +222,7 @@ func TestCreate(t *testing.T) {
 	})
 }
 
-// TestGet reads transfers, also one that another node has accepted for this shard.
+// TestGet reads transfers, including one that another node has accepted for this shard.
 func TestGet(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		if res := w.ask(&message.Get{ID: "b"}); !errors.Is(res.Err, &errcode.Error{Code: errcode.NotFound}) {

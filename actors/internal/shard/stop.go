@@ -18,7 +18,8 @@ func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 }
 
 // stopTransfers passes the request to leave on to the transfers. The shard cannot leave while a new
-// record is being written, which may wait behind a long list: until then its transfers keep running.
+// record is being written, and that write may wait behind a long list. Until then, the shard's
+// transfers keep running.
 func (s *shard) stopTransfers(ctx actor.Context) {
 	msg := s.postponedStop
 	if msg == nil || msg.NodeStays && s.creates() {
@@ -29,7 +30,8 @@ func (s *shard) stopTransfers(ctx actor.Context) {
 		switch t := s.transfers[id]; {
 		case t.pid == nil || t.stopping:
 		case t.restarting:
-			// It has nothing to record, and would not hear of it for long.
+			// A restarting actor has nothing to record, and would not receive the request for a
+			// long time.
 			t.stop(ctx)
 		default:
 			ctx.Send(t.pid, msg)

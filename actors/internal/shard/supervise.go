@@ -19,8 +19,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// HandleFailure handles a panic of a transfer's actor: it restarts from the record after a growing
-// delay, and is quarantined after owner.CrashLimit. It runs in the shard's own mailbox.
+// HandleFailure handles a panic of a transfer's actor. The actor restarts from the record after a
+// growing delay, and is quarantined after owner.CrashLimit crashes. HandleFailure runs in the
+// shard's own mailbox.
 func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
 	if s.superviseEntity(sup, child, reason) {
 		return

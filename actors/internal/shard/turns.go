@@ -20,8 +20,8 @@ import (
 // change to the group, which also checks its members regularly. A member whose record says that it
 // runs still has its turn: see turnGrace.
 
-// onTurn applies a decision of the group. A running transfer that loses its turn stops at once and
-// waits again; its bytes are kept.
+// onTurn applies a decision of the group. A running transfer that loses its turn stops immediately
+// and waits again; its bytes are kept.
 func (s *shard) onTurn(ctx actor.Context, msg *message.TurnRequest) {
 	t, ok := s.known(msg.ID)
 	if !ok {
@@ -64,7 +64,8 @@ func (s *shard) setTurn(t *transferRow, has bool) {
 	s.cfg.Index.Put(t.entry)
 }
 
-// revokeTurn withdraws the request for a slot, or stops the transfer: then it returns true.
+// revokeTurn withdraws the request for a slot, or stops the transfer. It reports whether it stopped
+// the transfer.
 func (s *shard) revokeTurn(ctx actor.Context, t *transferRow) bool {
 	if t.pid == nil || t.stopping || !t.entry.WantsSlot {
 		ctx.Send(s.cfg.Admission, &admission.Release{ID: t.entry.ID})
@@ -83,8 +84,8 @@ func (s *shard) onTurnWanted(ctx actor.Context, msg *job.TurnWanted) {
 	e := t.edit()
 	e.NotBefore, e.Started = msg.NotBefore, msg.Started
 	if t.entry.Runs() && !t.entry.Turn {
-		// Its result has been being published since before the turn was needed: that continues,
-		// and the group counts it as a running member.
+		// The transfer began publishing its result before it needed a turn. Publishing continues,
+		// and the group counts the transfer as a running member.
 		s.setTurn(t, true)
 	}
 	if t.entry.Turn && !msg.NotBefore.After(time.Now()) {
@@ -94,8 +95,8 @@ func (s *shard) onTurnWanted(ctx actor.Context, msg *job.TurnWanted) {
 	s.reportToGroup(ctx, t)
 }
 
-// reportToGroup reports the current state of a member. One that does not want to run now has given
-// its turn back.
+// reportToGroup reports the current state of a member. A member that does not want to run now has
+// given up its turn.
 func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	e := t.entry
 	if e.Group() == "" || t.otherOwner != nil || s.leaving {
@@ -108,8 +109,8 @@ func (s *shard) reportToGroup(ctx actor.Context, t *transferRow) {
 	t.report = s.reportMember(ctx, t, t.entry)
 }
 
-// leaveGroup reports to the previous group that a transfer has left. The report is not canceled by
-// those to the next group.
+// leaveGroup reports to the previous group that a transfer has left. Reports to the next group do
+// not cancel this report.
 func (s *shard) leaveGroup(ctx actor.Context, t *transferRow, before index.Entry) {
 	before.SetPhase(transfer.PhaseCanceled)
 	before.Turn = false

@@ -10,13 +10,15 @@ import (
 )
 
 type (
-	// askWriter asks a shard whether one of its transfers still writes to a destination, on behalf
-	// of a request for another transfer, which is refused in that case.
+	// askWriter asks a shard whether one of its transfers still writes to a destination. It is sent
+	// on behalf of a request for another transfer, which is refused if the destination is still in
+	// use.
 	askWriter struct {
 		Writer, Destination, Op string
 		Request                 message.ForTransfer
 	}
-	// writerGone reports that it does not, after all earlier messages of the shard.
+	// writerGone reports that the transfer no longer writes to the destination. It arrives after
+	// all earlier messages of the shard.
 	writerGone struct{ askWriter }
 )
 
@@ -30,7 +32,7 @@ func isRetry(msg any) bool {
 	return ok
 }
 
-// onWriterAsked answers for a transfer of this shard.
+// onWriterAsked responds to askWriter for a transfer of this shard.
 func (s *shard) onWriterAsked(ctx actor.Context, msg *askWriter) {
 	if t := s.transfers[msg.Writer]; t != nil && (t.retried || !t.entry.Terminal()) && t.entry.Destination == msg.Destination {
 		ctx.Respond(&message.Result{Err: destBusy(msg.Op, msg.Request.TransferID(), msg.Writer)})
@@ -39,7 +41,8 @@ func (s *shard) onWriterAsked(ctx actor.Context, msg *askWriter) {
 	ctx.RequestWithCustomSender(s.cfg.Registry, &writerGone{*msg}, ctx.Sender())
 }
 
-// destBusy names the writer only within its namespace.
+// destBusy returns the error for a busy destination. The error names the writer only within the
+// writer's namespace.
 func destBusy(op, id, writer string) *errcode.Error {
 	who := "another transfer"
 	if namespace.Of(writer) == namespace.Of(id) {

@@ -7,15 +7,15 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// identityKey finds the ids that the next span of a context gets.
+// identityKey is the context key for the ids of the next span.
 type identityKey struct{}
 
 func withIdentity(ctx context.Context, id trace.SpanContext) context.Context {
 	return context.WithValue(ctx, identityKey{}, id)
 }
 
-// IDs gives spans their ids: those that an owner had recorded before it was killed, and
-// otherwise random ones. A provider of tracers for [Spans] must use it.
+// IDs generates the ids of spans. It reuses the ids that an owner recorded before it was killed,
+// and otherwise returns random ids. A tracer provider for [Spans] must use it.
 type IDs struct{}
 
 // NewIDs returns the ids of a span without a parent.

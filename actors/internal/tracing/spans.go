@@ -1,9 +1,9 @@
-// Package tracing creates OpenTelemetry spans for the work of nodes on a transfer: one span from its
-// start, or from when a node took it over, until it ends, pauses or goes to another node.
+// Package tracing creates OpenTelemetry spans for the work of nodes on a transfer. A span lasts
+// from the start or takeover of the transfer until it ends, pauses or moves to another node.
 //
-// All spans of a transfer are in one trace, that of whoever created it if there is one, and
-// each links to the one before. The transfer's record says which one is open, so that the next
-// owner can export it when its own was killed.
+// All spans of a transfer are in one trace, which is the creator's trace if there is one, and each
+// span links to the previous span. The transfer's record names the open span, so that the next
+// owner can export that span if its owner was killed.
 package tracing
 
 import (
@@ -24,16 +24,16 @@ import (
 	"godwit/transfer/request"
 )
 
-// Spans are those of one transfer. Without a Tracer they do nothing.
+// Spans manages the spans of one transfer. Without a Tracer it does nothing.
 type Spans struct {
 	Tracer trace.Tracer
 	// Node is the name of this node.
 	Node string
-	// export exports a span that has ended, once that is recorded.
+	// export exports an ended span once its end is recorded.
 	export func()
 }
 
-// TakeOver ends the span of another owner, and begins one unless the transfer is held.
+// TakeOver ends the span of another owner, and begins a new span unless the transfer is held.
 func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool) {
 	last := rec.Body.GetSpan()
 	if s.Tracer == nil || last.GetStart() == nil {
@@ -51,8 +51,8 @@ func (s *Spans) TakeOver(rec *record.Transfer, state *transfer.State, held bool)
 	}
 }
 
-// Follow begins and ends spans as the transfer changes. It tells whether one began: that is to
-// be recorded, so that the next owner knows of it.
+// Follow begins and ends spans as the transfer changes. It reports whether a span began, in which
+// case the record must be written, so that the next owner knows of the span.
 func (s *Spans) Follow(rec *record.Transfer, before, now *transfer.State) (began bool) {
 	if s.Tracer == nil || now.Phase.Status() == before.Phase.Status() {
 		return false
@@ -84,7 +84,7 @@ func (s *Spans) Recorded() {
 	}
 }
 
-// Released exports the span of a transfer that another node goes on with.
+// Released exports the span of a transfer that another node resumes.
 func (s *Spans) Released(rec *record.Transfer, state *transfer.State) {
 	if s.Tracer != nil && rec != nil && rec.Body.GetSpan().GetStart() != nil {
 		s.end(rec.Body.GetSpan(), state, state.Done(), time.Now())
@@ -103,13 +103,13 @@ func (s *Spans) begin(rec *record.Transfer, state *transfer.State) {
 	rec.Body.Span = &recordpb.Span{Traceparent: format(id), Previous: previous, Start: record.Timestamp(time.Now())}
 }
 
-// closeSpan has the record say that no span is open.
+// closeSpan marks the record as having no open span.
 func closeSpan(rec *record.Transfer) {
 	last := rec.Body.GetSpan()
 	rec.Body.Span = &recordpb.Span{Traceparent: last.GetTraceparent(), Previous: last.GetPrevious()}
 }
 
-// start makes the span that a record describes.
+// start creates the span that a record describes.
 func (s *Spans) start(recorded *recordpb.Span, state *transfer.State, node string) trace.Span {
 	ctx := trace.ContextWithRemoteSpanContext(context.Background(), parse(state.Spec.Traceparent))
 	start := recorded.GetStart().AsTime()
@@ -132,7 +132,7 @@ func (s *Spans) start(recorded *recordpb.Span, state *transfer.State, node strin
 	return span
 }
 
-// end exports a span of this node; done is how many bytes are where they belong.
+// end exports a span of this node. done is how many bytes have reached the destination.
 func (s *Spans) end(recorded *recordpb.Span, state *transfer.State, done int64, at time.Time) {
 	span := s.start(recorded, state, s.Node)
 	span.SetAttributes(attribute.String("godwit.transfer.status", state.Phase.Status()), attribute.Int64("godwit.transfer.bytes", done))
@@ -149,7 +149,7 @@ func errorType(err *errcode.Error) attribute.KeyValue {
 	return attribute.String("error.type", string(err.Code))
 }
 
-// server is the server without anything secret.
+// server returns the attributes that describe the server, without secrets.
 func server(state *transfer.State) []attribute.KeyValue {
 	address := places.Host(state.SourceURL())
 	host, port, err := net.SplitHostPort(address)

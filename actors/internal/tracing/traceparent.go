@@ -11,13 +11,14 @@ import (
 	"godwit/transfer/remote"
 )
 
-// header is the one of W3C Trace Context.
+// header is the name of the W3C Trace Context header.
 const header = "traceparent"
 
-// Normalize returns a traceparent as it is passed on, "" for one that is not valid.
+// Normalize returns a traceparent in the form in which it is propagated, or "" if it is invalid.
 func Normalize(traceparent string) string { return format(parse(traceparent)) }
 
-// Carry adds a traceparent to the headers of a webhook, unless they have one or it is empty.
+// Carry adds a traceparent to the headers of a webhook, unless the headers already have one or
+// traceparent is empty.
 func Carry(headers []remote.Header, traceparent string) []remote.Header {
 	has := slices.ContainsFunc(headers, func(h remote.Header) bool { return strings.EqualFold(h.Name, header) })
 	if has || traceparent == "" {
@@ -26,7 +27,7 @@ func Carry(headers []remote.Header, traceparent string) []remote.Header {
 	return append(slices.Clip(headers), remote.Header{Name: header, Value: traceparent})
 }
 
-// Same reports whether two traceparents are of one trace.
+// Same reports whether two traceparents belong to the same trace.
 func Same(a, b string) bool { return parse(a).TraceID() == parse(b).TraceID() }
 
 func parse(traceparent string) trace.SpanContext {

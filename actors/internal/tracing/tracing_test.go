@@ -17,7 +17,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// world is the record of a transfer, and what is exported of it.
+// world holds the record of a transfer, and its exported spans.
 type world struct {
 	rec   *record.Transfer
 	state transfer.State
@@ -37,7 +37,7 @@ func newWorld(t *testing.T, caller string) *world {
 	return w
 }
 
-// become changes the phase and has that recorded.
+// become changes the phase and records the change.
 func (w *world) become(phase transfer.Phase, err *errcode.Error) {
 	before := w.state
 	w.state.Phase, w.state.Err = phase, err
@@ -45,7 +45,7 @@ func (w *world) become(phase transfer.Phase, err *errcode.Error) {
 	w.spans.Recorded()
 }
 
-// attributes of a span, without those of the transfer that never change.
+// attributes returns the attributes of a span, except the transfer's constant attributes.
 func attributes(s *tracetest.SpanStub) map[attribute.Key]string {
 	out := make(map[attribute.Key]string)
 	for _, a := range s.Attributes {
@@ -85,7 +85,8 @@ func TestSpanOfATransferThatFails(t *testing.T) {
 	}
 }
 
-// TestSpansAreLinked: over a pause, over a release, and over the death of an owner.
+// TestSpansAreLinked checks that spans are linked across a pause, a release, and the death of an
+// owner.
 func TestSpansAreLinked(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(w *world)

@@ -27,8 +27,8 @@ type Content struct {
 	Type string
 }
 
-// Describe returns a description of a download's content as soon as its source has answered. The
-// timeout is that of [ReadOptions]. It fails as [Hub.Read] does.
+// Describe returns a description of a download's content as soon as its source has responded.
+// pausedTimeout has the same meaning as in [ReadOptions]. Describe fails as [Hub.Read] does.
 func (h *Hub) Describe(ctx context.Context, id string, pausedTimeout time.Duration) (Content, error) {
 	r := h.stream(ctx, id, ReadOptions{PausedTimeout: pausedTimeout})
 	defer func() { _ = r.Close() }()
@@ -67,8 +67,8 @@ func TagOf(g *transfer.Generation) string {
 	return fmt.Sprintf("%d-%x", g.Number, sha256.Sum256([]byte(g.Token)))[:34]
 }
 
-// publishedTag returns the tag of the object at the destination: that of the fetched content,
-// unless the object was replaced or changed since.
+// publishedTag returns the tag of the object at the destination. That is the tag of the fetched
+// content, unless the object was replaced or changed since.
 func publishedTag(s *transfer.State, info storage.ObjectInfo) string {
 	ours := info.Token == s.Gen.Token && s.Gen.Token != "" && info.Size == s.Gen.Plan.Size
 	if locator.SchemeOf(s.Spec.Destination).IsLocal() {

@@ -26,8 +26,8 @@ const (
 	followerExpiry = 10 * time.Second
 )
 
-// updatePollers starts to poll new nodes and stops polling those that are gone, or all if there
-// are no watches. The caller holds mu.
+// updatePollers starts polling new nodes and stops polling nodes that are gone. If there are no
+// watches, it stops all polling. The caller holds mu.
 func (h *Hub) updatePollers() {
 	wanted := map[string]placement.Member{}
 	if len(h.watches) > 0 && !h.closed {
@@ -102,7 +102,7 @@ type followers struct {
 
 type follower struct {
 	reader *reader[*record.Snapshot]
-	// busy: a request of this follower is being answered.
+	// busy means that a request of this follower is being served.
 	busy bool
 	// expiry removes the follower.
 	expiry *time.Timer
@@ -112,8 +112,8 @@ func newFollowers(own *feed[*record.Snapshot], sealer record.Sealer) *followers 
 	return &followers{own: own, sealer: sealer, all: map[string]*follower{}}
 }
 
-// Serve answers a poll from another node as soon as there are changes. The first response to a new
-// follower has no changes but Fresh set: earlier changes are not known.
+// Serve responds to a poll from another node as soon as there are changes. The first response to a
+// new follower has no changes and sets Fresh, because earlier changes are not known.
 func (h *Hub) Serve(ctx context.Context, from string, c *clusterpb.FollowCall) *clusterpb.FollowResult {
 	return h.followers.serve(ctx, from+" "+c.GetReader())
 }
@@ -140,8 +140,8 @@ func (f *followers) serve(ctx context.Context, key string) *clusterpb.FollowResu
 	return out
 }
 
-// begin returns the follower with a key, a new one if there is none, and nil while another request
-// of it is being answered.
+// begin returns the follower with a key, creating it if necessary. It returns nil while another
+// request of that follower is being served.
 func (f *followers) begin(key string) (r *follower, fresh bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -79,7 +79,7 @@ func (r *reader[T]) offer(key string, v T) {
 	}
 }
 
-// Ready receives when Poll may have a value.
+// Ready returns a channel that receives when poll may have a value.
 func (r *reader[T]) Ready() <-chan struct{} { return r.ready }
 
 // Next waits for a new value and returns it, or the error of ctx.

@@ -13,10 +13,10 @@ import (
 
 // Config is the configuration of a Hub. Its functions must be safe for concurrent use.
 type Config struct {
-	// Get reads a transfer on behalf of a client that follows it, and tells the node that runs it
+	// Get reads a transfer on behalf of a client that follows it, and notifies the transfer's node
 	// that there is a client.
 	Get func(ctx context.Context, id string) (*record.Snapshot, error)
-	// GetUnlessQueued is Get, but may return nil for a transfer that waits for its first slot.
+	// GetUnlessQueued is like Get, but may return nil for a transfer that waits for its first slot.
 	GetUnlessQueued func(ctx context.Context, id string) (*record.Snapshot, error)
 	// List returns a function that reads all transfers, page by page. The last page is empty.
 	List func() func(ctx context.Context) ([]*record.Snapshot, error)
@@ -30,11 +30,11 @@ type Config struct {
 	Piece func(ctx context.Context, node string, call *clusterpb.PieceCall) (*clusterpb.PieceResult, error)
 }
 
-// Hub delivers snapshots of transfers to watches. While there are any, it polls the hubs of all
+// Hub delivers snapshots of transfers to watches. While there are watches, it polls the hubs of all
 // other nodes for changes.
 type Hub struct {
 	cfg Config
-	// own has the snapshots of this node's transfers, all those of all nodes.
+	// own has the snapshots of this node's transfers, and all has the snapshots of all nodes.
 	own, all *feed[*record.Snapshot]
 	// followers are the hubs of other nodes.
 	followers *followers

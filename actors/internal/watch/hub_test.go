@@ -60,7 +60,8 @@ func (n *node) write(id string, sequence uint64, phase transfer.Phase) {
 	n.hub.Publish(id, snap)
 }
 
-// follow returns what a watcher is told until the transfer has ended, and when that was.
+// follow returns the phases that a watcher receives until the transfer has ended, and how long that
+// took.
 func (n *node) follow(t *testing.T, id string) (phases []transfer.Phase, took time.Duration) {
 	w, began := n.hub.Watch([]string{id}), time.Now()
 	defer w.Close()

@@ -62,8 +62,8 @@ func TestWatchMany(t *testing.T) {
 	})
 }
 
-// TestLongListInCluster: the watches of a long list do not make each other read, and look for lost
-// changes at a bounded rate.
+// TestLongListInCluster checks that the watches of a long list do not trigger reads in each other,
+// and that they look for lost changes at a bounded rate.
 func TestLongListInCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const watches, each = 40, 100
@@ -108,8 +108,8 @@ func TestLongListInCluster(t *testing.T) {
 	})
 }
 
-// TestWatchEndsWithItsList: with a slow store, the end of a watch does not wait for one read after
-// another, and a transfer that has completed meanwhile is not read.
+// TestWatchEndsWithItsList checks that, with a slow store, the end of a watch does not wait for
+// sequential reads, and that a transfer that has completed meanwhile is not read.
 func TestWatchEndsWithItsList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const count, delay = 1000, 100 * time.Millisecond

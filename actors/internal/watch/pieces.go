@@ -17,7 +17,7 @@ const (
 	// minReadAhead and maxReadAhead limit how many bytes are fetched ahead of a reader.
 	minReadAhead = 1 << 20
 	maxReadAhead = 64 << 20
-	// cancelTimeout is the timeout of the message that a reader has left.
+	// cancelTimeout is the timeout of the message which reports that a reader has left.
 	cancelTimeout = time.Second
 )
 

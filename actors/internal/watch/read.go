@@ -30,12 +30,12 @@ type ReadOptions struct {
 // NoTimeout is a PausedTimeout without a limit.
 const NoTimeout time.Duration = -1
 
-// Read streams the result of a transfer. While the transfer runs, stored bytes are delivered at
-// once if the store can read an unpublished object, and after publishing otherwise. Read fails
-// with result.not_ready if the transfer ends without a result, with transfer.paused after
+// Read streams the result of a transfer. While the transfer runs, stored bytes are delivered
+// immediately if the store can read an unpublished object, and after publishing otherwise. Read
+// fails with result.not_ready if the transfer ends without a result, with transfer.paused after
 // PausedTimeout, with source.changed if the delivered bytes are no longer part of the content, and
 // with offset.invalid if the offset is beyond the end. For an upload it returns the body of the
-// server's response, once the upload has ended with one.
+// server's response, once the upload has ended with a response.
 func (h *Hub) Read(ctx context.Context, id string, what ReadOptions) (io.ReadCloser, error) {
 	r := h.stream(ctx, id, what)
 	if err := r.openNext(); err != nil {
@@ -80,7 +80,7 @@ func (h *Hub) openResult(ctx context.Context, state *transfer.State, offset int6
 		return body, info, nil
 	}
 	if storage.KindOf(err) == storage.ErrInvalid {
-		// The object may not be the one that was fetched: its own size counts.
+		// The object may differ from the fetched content, so use the object's own size.
 		if info, statErr := store.Stat(ctx, name); statErr == nil && offset > info.Size {
 			return nil, info, beyondEnd(state, info.Size)
 		}
@@ -96,12 +96,12 @@ type stream struct {
 	id     string
 	watch  *Watch
 	ReadOptions
-	// body has the stored bytes from Offset on, nil if it must be opened; last: it reaches the
-	// end.
+	// body has the stored bytes from Offset on, or is nil if it must be opened. last means that
+	// body reaches the end.
 	body io.ReadCloser
 	last bool
-	// first is the initial offset. fetchedBy is the node that fetches the transfer for its
-	// readers, "" if there is none; asked is the node that knows this reader, by name.
+	// first is the initial offset. fetchedBy is the node that fetches the transfer for its readers,
+	// "" if there is none. asked is the node that knows this reader under name.
 	first            int64
 	fetchedBy, asked string
 	name             string
@@ -276,7 +276,8 @@ func (r *stream) openPartial(s *transfer.State) error {
 	return nil
 }
 
-// storedUntil returns the end of the stored range with offset, or offset if it is not stored.
+// storedUntil returns the end of the stored range that contains offset, or offset if that byte is
+// not stored.
 func storedUntil(l *parts.Ledger, offset int64) int64 {
 	for _, r := range l.Ranges() {
 		if r.Offset <= offset && offset < r.Offset+r.Length {
@@ -299,8 +300,8 @@ func Skip(r io.Reader, n int64) error {
 	return err
 }
 
-// openAnswer opens the server's response to an upload that has ended. It is read again, because
-// snapshots of changes do not have it.
+// openAnswer opens the server's response to an upload that has ended. The transfer is read again,
+// because snapshots of changes omit the response.
 func (r *stream) openAnswer(s *transfer.State) error {
 	if !s.Phase.Terminal() {
 		return nil

@@ -30,8 +30,8 @@ type body struct {
 	// content is the leader's result from offset on, nil if it is not open.
 	content io.ReadCloser
 	offset  int64
-	// buffer has a part, ready is the unread rest of it. hasBuffer: the transfer has one of the
-	// source's buffers.
+	// buffer holds a part, and ready is its unread remainder. hasBuffer means that the transfer
+	// holds one of the source's buffers.
 	buffer, ready []byte
 	hasBuffer     bool
 }
@@ -79,8 +79,9 @@ func (b *body) release() {
 	}
 }
 
-// next reads the part with the next byte; false if it is not available now. It retries, because
-// for a moment during publishing the result is in neither place.
+// next reads the part that contains the next byte, and returns false if the part is not available
+// now. It retries, because during publishing the result is briefly at neither its unpublished nor
+// its final location.
 func (b *body) next() bool {
 	for began, wait := time.Now(), minPollInterval; b.ctx.Err() == nil; wait = min(2*wait, maxPollInterval) {
 		v := b.source.view.Load()
@@ -103,7 +104,7 @@ func (b *body) next() bool {
 	return false
 }
 
-// read reads a part and checks it: after publishing, others may write to the result.
+// read reads a part and checks it, because others may write to the result after publishing.
 func (b *body) read(v *view, part parts.Part) bool {
 	if b.content == nil || b.offset != part.Offset {
 		b.closeContent()

@@ -12,13 +12,13 @@ import (
 	"godwit/transfer/remote"
 )
 
-// maxChanges is how often a transfer may have restarted and still share: it must not fail because
-// others have wrong checksums.
+// maxChanges is how many times a transfer may have restarted and still share a download. The limit
+// keeps a transfer from failing because of other transfers' wrong checksums.
 const maxChanges = 1
 
-// keyOf returns the key of a transfer's request: transfers with equal keys get the same response.
-// It is nil for a transfer that does not share, because its response may be private, or its bytes
-// come at another rate or in another order.
+// keyOf returns the key of a transfer's request; transfers with equal keys get the same response.
+// It returns nil for a transfer that does not share, because its response may be private, or its
+// bytes arrive at a different rate or in a different order.
 func keyOf(s *transfer.State) []byte {
 	spec := &s.Spec
 	switch {

@@ -15,7 +15,7 @@ const (
 	// minPollInterval and maxPollInterval limit the time until an unchanged record is read again.
 	minPollInterval = 10 * time.Millisecond
 	maxPollInterval = 500 * time.Millisecond
-	// pollsPerCheckpoint limits the reads of a state store in which progress is recorded seldom.
+	// pollsPerCheckpoint limits the reads of a state store in which progress is rarely recorded.
 	pollsPerCheckpoint = 20
 	// awaitTimeout is the limit for one call of Await, so that a transfer can be stopped.
 	awaitTimeout = time.Second
@@ -77,7 +77,7 @@ func (s *source) readLeader(ctx context.Context, leader string) bool {
 	return !s.isStuck(now)
 }
 
-// isStuck reports whether a leader has made no progress for long.
+// isStuck reports whether a leader has made no progress for a long time.
 func (s *source) isStuck(v *view) bool {
 	limit := stuckTimeout
 	if v != nil {

@@ -12,8 +12,8 @@ type Leaders struct {
 	byKey map[string]string
 }
 
-// Lead returns the leader of a key. If there is none, or only the lost one, the caller's transfer
-// id becomes the leader.
+// Lead returns the leader of a key. If there is no leader, or the leader equals lost, id becomes
+// the leader.
 func (l *Leaders) Lead(key []byte, id, lost string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -23,7 +23,8 @@ type SharingConfig struct {
 	// Read reads the record of a transfer.
 	Read   func(ctx context.Context, id string) (*transfer.State, *errcode.Error)
 	Stores places.Stores
-	// Checkpoint is the shortest time between two records of progress, whatever the destination.
+	// Checkpoint is the shortest time between two writes of progress to the record, for any
+	// destination.
 	Checkpoint time.Duration
 }
 
@@ -66,7 +67,7 @@ type source struct {
 	// are the leaders that could not be used, lastDropped is the latest one.
 	leader, lastDropped string
 	dropped             map[string]bool
-	// answer is the origin's response, nil before there is one.
+	// answer is the origin's response, or nil if it has not arrived.
 	answer *backend.Response
 	// copying is the last value that onCopying was called with.
 	copying bool
@@ -158,7 +159,7 @@ func (s *source) current() (leader, last string, answer *backend.Response) {
 	return s.leader, s.lastDropped, s.answer
 }
 
-// probeOrigin fetches the first bytes of the transfer from the origin. The following ones may be
+// probeOrigin fetches the first bytes of the transfer from the origin. The remaining bytes may be
 // copied if the content is certainly the same.
 func (s *source) probeOrigin(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	some := req

@@ -19,8 +19,9 @@ func newView(s *transfer.State, store storage.ObjectStore) *view {
 	return &view{State: s, store: store, parts: s.Gen.Ledger.Parts()}
 }
 
-// part returns the part with the byte at an offset, and whether it can be copied. The last part
-// can only be copied from a completed leader: before, its checksum may turn out to be wrong.
+// part returns the part that contains an offset, and whether the part can be copied. The last part
+// can be copied only from a completed leader, because until then the leader's checksum may turn out
+// to be wrong.
 func (v *view) part(at int64) (parts.Part, bool) {
 	i := sort.Search(len(v.parts), func(i int) bool { return v.parts[i].Offset+v.parts[i].Size > at })
 	if i == len(v.parts) || v.parts[i].Offset > at {

@@ -18,7 +18,8 @@ import (
 )
 
 // In a cluster a watch reads its transfers every rereadInterval, in case the message about a change
-// was lost. Watches of many transfers do so less often: together they read rereadRate a second.
+// was lost. Watches of many transfers do so less often: together they read rereadRate transfers per
+// second.
 const (
 	rereadInterval = 5 * time.Second
 	rereadRate     = 200
@@ -46,9 +47,9 @@ type Watch struct {
 	reader *reader[*record.Snapshot]
 	// unread are the ids whose current state must be read.
 	unread []string
-	// read has the results for those that were read and are not delivered yet.
+	// read has the results for the transfers that were read and are not delivered yet.
 	read []readResult
-	// skipQueued: queued ones among them need not be delivered.
+	// skipQueued means that queued transfers among the unread ids need not be delivered.
 	skipQueued bool
 	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
 	unfinished map[string]struct{}
@@ -60,13 +61,13 @@ type Watch struct {
 	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
 	// several nodes may be out of order. If all transfers are watched, terminal ones are removed.
 	seen map[string]record.Moment
-	// reread receives when changes may have been missed.
+	// reread is signaled when changes may have been missed.
 	reread chan struct{}
 	timer  *time.Ticker
 	// began is when the watch was created, lastRead when it last began to read its transfers.
 	began, lastRead time.Time
-	// keepsRunning: a watched transfer runs only while it is followed, so its node must be told
-	// regularly.
+	// keepsRunning means that a watched transfer runs only while it is followed, so its node must
+	// be notified regularly.
 	keepsRunning bool
 }
 
@@ -94,8 +95,8 @@ func (h *Hub) Watch(ids []string) *Watch {
 	return w
 }
 
-// SkipQueued lets the watch leave out the first state of transfers that wait for their first slot.
-// It must be called before Next.
+// SkipQueued lets the watch omit the first state of transfers that wait for their first slot. It
+// must be called before Next.
 func (w *Watch) SkipQueued() { w.skipQueued = true }
 
 // Next waits for the next snapshot. It returns io.EOF when the last states of all named transfers
@@ -186,10 +187,10 @@ func (w *Watch) readAhead(ctx context.Context) {
 	panics.Raise(reads.Wait())
 }
 
-// isPublished reports whether the current state of a transfer need not be read, because it is
-// about to be delivered. In a cluster that may be an old one, so only a completion counts there
-// that is later than the start of the watch. A transfer that runs only while it is followed is
-// read, so that its node knows.
+// isPublished reports whether the current state of a transfer need not be read, because it is about
+// to be delivered. In a cluster that state may be stale, so only a completion after the start of
+// the watch counts. A transfer that runs only while it is followed is always read, so that its node
+// learns of the follower.
 func (w *Watch) isPublished(id string) bool {
 	snap, ok := w.reader.peek(id)
 	if ok && w.hub.cfg.Ask != nil {
@@ -233,7 +234,8 @@ func (w *Watch) nextListed(ctx context.Context) (*record.Snapshot, bool, error) 
 	return snap, true, nil
 }
 
-// accept records a snapshot, and reports whether it is not older than the last delivered one.
+// accept records a snapshot, and reports whether it is at least as new as the last delivered
+// snapshot.
 func (w *Watch) accept(snap *record.Snapshot) bool {
 	id, now := snap.State.Spec.ID, snap.Moment()
 	if last, ok := w.seen[id]; ok && now.Before(last) {

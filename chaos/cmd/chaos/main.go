@@ -1,11 +1,10 @@
-// Command chaos runs godwit nodes under a load of transfers, makes faults, and holds
-// what happened against what users are promised:
+// Command chaos runs godwit nodes under a load of transfers, injects faults, and checks the outcome
+// against the promises to users:
 //
 //	go run ./chaos/cmd/chaos -duration 1h -seed 7
 //	go run ./chaos/cmd/chaos -scenario kill -nodes 3 -store dir
 //
-// It exits with 0 when every promise held, 1 when one was broken, and 2 when it could
-// not run.
+// It exits with 0 when every promise held, 1 when one was broken, and 2 when it could not run.
 package main
 
 import (

@@ -1,5 +1,5 @@
 // Package address resolves the sources and destinations that users type: URLs without a scheme,
-// addresses as scp has them, paths and folders.
+// scp-style addresses, paths and folders.
 package address
 
 import (
@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Complete turns an argument that other tools accept as an address, a host and a path without a
-// scheme, into a URL. Existing files are left as they are.
+// Complete converts a host and a path without a scheme, which other tools accept as an address, to
+// a URL. Paths of existing files are returned unchanged.
 func Complete(arg string) string {
 	return CompleteExact(strings.TrimSpace(arg)) // pasted with the URL
 }
@@ -44,13 +44,13 @@ func CompleteExact(arg string) string {
 	return arg
 }
 
-// hostPrefix matches an argument that begins with a host: a name with a dot or localhost, and a
-// path, or any name with a port.
+// hostPrefix matches an argument that begins with a host: either localhost or a dotted name
+// followed by a path, or any name with a port.
 var hostPrefix = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([[:alnum:]-]+(\.[[:alnum:]-]+)+|localhost)/|^[[:alnum:].-]+:\d+(/|$)`)
 })
 
-// scpAddress matches NAME@HOST:PATH, with which scp names a file.
+// scpAddress matches NAME@HOST:PATH, the scp syntax for a file.
 var scpAddress = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([^/:@\s]+@[[:alnum:].-]+):(/?)([^/].*|)$`) })
 
 // IsFile reports whether path is a regular file on this machine.

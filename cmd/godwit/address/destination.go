@@ -18,9 +18,8 @@ type Folder struct {
 	isFolder func(path string) bool
 }
 
-// Resolve makes DEST a destination URL. An empty one, an existing folder and
-// one with a trailing slash take the name of the source; relative paths are
-// those of the current folder.
+// Resolve converts DEST to a destination URL. If DEST is empty, is an existing folder or ends with
+// a slash, the name of the source is appended. Relative paths start at the current folder.
 func (f Folder) Resolve(dest, source string) (string, error) {
 	return f.ResolveAs(dest, locator.RemoteName(source))
 }

@@ -8,9 +8,10 @@ import (
 	"godwit/transfer/tree"
 )
 
-// Wildcard is a source whose path has *, ? or [, split before the first element that has one.
+// Wildcard is a source whose path contains *, ? or [. The path is split before the first element
+// with such a character.
 type Wildcard struct {
-	// Folder is written as the source was.
+	// Folder has the same notation as the source.
 	Folder string
 	// Name is the rest of the path without escapes, in case it is the name of a file.
 	Name string
@@ -20,7 +21,7 @@ type Wildcard struct {
 }
 
 var (
-	// notWildcards have a meaning in filters that they lack in a source.
+	// notWildcards escapes the characters that are special in filters but not in a source.
 	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
 	// escapedWildcards are literal characters in a URL.
 	escapedWildcards = strings.NewReplacer("%2A", `\*`, "%2a", `\*`, "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
@@ -59,8 +60,8 @@ func cutWildcard(arg, path string) *Wildcard {
 	return &Wildcard{Folder: strings.TrimSuffix(arg, name), Name: name, pattern: notWildcards.Replace(name)}
 }
 
-// Filter returns the filter for the files that match, and with recursive for those in the folders
-// that match. Only ** matches a slash.
+// Filter returns a filter for the matching files and, if recursive is set, for the files in
+// matching folders. Only ** matches a slash.
 func (w *Wildcard) Filter(recursive bool) *tree.Filter {
 	f := &tree.Filter{Include: []string{"/" + w.pattern}}
 	if !recursive && !strings.Contains(w.pattern, "**") {
@@ -69,8 +70,8 @@ func (w *Wildcard) Filter(recursive bool) *tree.Filter {
 	return f
 }
 
-// FolderName returns the name for a copy of the folder at a URL: that of the folder, the repository,
-// the bucket or the host.
+// FolderName returns the name for a copy of the folder at a URL, which is the name of the folder,
+// repository, bucket or host.
 func FolderName(url string) string {
 	if p, e := locator.ParseRepoPath(url, ""); locator.SchemeOf(url).Hub && e == nil {
 		return locator.SafeName(path.Base(path.Join(p.ID, p.Path)))

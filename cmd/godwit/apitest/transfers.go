@@ -18,14 +18,14 @@ import (
 type Transfers struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
 	ByID map[string]*pb.Transfer
-	// Log says what was changed, Lists how many lists were asked for.
+	// Log records the changes. Lists counts the list requests.
 	Log   []string
 	Lists int
-	// Busy is the id of a transfer whose destination another one writes to.
+	// Busy is the id of a transfer whose destination is being written by another transfer.
 	Busy string
 }
 
-// Refusal is how a server refuses a call.
+// Refusal returns the error with which a server refuses a call.
 func Refusal(code connect.Code, name string) error {
 	e := connect.NewError(code, errors.New(name))
 	d, err := connect.NewErrorDetail(&pb.Error{Code: name, Message: name})
@@ -36,7 +36,7 @@ func Refusal(code connect.Code, name string) error {
 	return e
 }
 
-// CreateTransfer also replaces one that does not run.
+// CreateTransfer creates a transfer, or replaces a transfer that is not running.
 func (s *Transfers) CreateTransfer(_ context.Context, r *connect.Request[pb.CreateTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	want := r.Msg.GetTransfer()
 	old := s.ByID[want.GetId()]
@@ -60,7 +60,7 @@ func (s *Transfers) CreateTransfer(_ context.Context, r *connect.Request[pb.Crea
 	return connect.NewResponse(old), nil
 }
 
-// ListTransfers lists all, whatever is asked for.
+// ListTransfers lists all transfers, regardless of the request.
 func (s *Transfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListTransfersRequest]) (*connect.Response[pb.ListTransfersResponse], error) {
 	s.Lists++
 	list := &pb.ListTransfersResponse{}
@@ -73,7 +73,7 @@ func (s *Transfers) ListTransfers(_ context.Context, r *connect.Request[pb.ListT
 	return connect.NewResponse(list), nil
 }
 
-// GetTransfer expects it to be there.
+// GetTransfer returns the transfer, which must exist.
 func (s *Transfers) GetTransfer(_ context.Context, r *connect.Request[pb.GetTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return connect.NewResponse(s.ByID[r.Msg.GetId()]), nil
 }
@@ -84,22 +84,22 @@ func (s *Transfers) set(verb, id string, status pb.Transfer_Status) (*connect.Re
 	return connect.NewResponse(s.ByID[id]), nil
 }
 
-// ResumeTransfer queues it.
+// ResumeTransfer queues the transfer.
 func (s *Transfers) ResumeTransfer(_ context.Context, r *connect.Request[pb.ResumeTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return s.set("resume", r.Msg.GetId(), pb.Transfer_QUEUED)
 }
 
-// RetryTransfer queues it.
+// RetryTransfer queues the transfer.
 func (s *Transfers) RetryTransfer(_ context.Context, r *connect.Request[pb.RetryTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return s.set("retry", r.Msg.GetId(), pb.Transfer_QUEUED)
 }
 
-// CancelTransfer only takes a note.
+// CancelTransfer only logs the call.
 func (s *Transfers) CancelTransfer(_ context.Context, r *connect.Request[pb.CancelTransferRequest]) (*connect.Response[pb.Transfer], error) {
 	return s.set("cancel", r.Msg.GetId(), s.ByID[r.Msg.GetId()].GetStatus())
 }
 
-// ReadTransfer has a result of 10 bytes for transfers labelled so.
+// ReadTransfer returns a result of 10 bytes for transfers with the label "result".
 func (s *Transfers) ReadTransfer(_ context.Context, r *connect.Request[pb.ReadTransferRequest], out *connect.ServerStream[pb.ReadTransferResponse]) error {
 	if s.ByID[r.Msg.GetId()].GetLabels()["result"] == "" {
 		return Refusal(connect.CodeNotFound, "result.not_ready")

@@ -50,7 +50,7 @@ type App struct {
 	Args           []string
 	// Version is that of this program.
 	Version string
-	// Format is what -o asks for: Table, JSON or YAML. Commands bind it.
+	// Format is the value of -o: Table, JSON or YAML. Commands bind the flag to this field.
 	Format string
 
 	// files has a function for each path that ReadOnce was called with.
@@ -74,8 +74,8 @@ func IsTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Columns returns the width for text on a stream: that of the variable COLUMNS, else that of the
-// terminal, else 0.
+// Columns returns the width for text on a stream: the value of the variable COLUMNS, else the width
+// of the terminal, else 0.
 func (a *App) Columns(stream any) int {
 	value, _ := a.Lookup("COLUMNS")
 	if columns, err := strconv.Atoi(value); err == nil && columns > 0 {

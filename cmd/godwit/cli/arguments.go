@@ -42,7 +42,7 @@ func UnknownCommand(cmd *cobra.Command, word string) error {
 	return failure.Usagef("unknown command %q; %s", word, hint)
 }
 
-// Group makes a command that only holds others.
+// Group returns a command that only holds subcommands.
 func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: use, Short: short, Example: example,
@@ -58,7 +58,7 @@ func Group(use, short string, example string, subs ...*cobra.Command) *cobra.Com
 	return cmd
 }
 
-// Arguments is a cobra validator whose failure says what was expected.
+// Arguments returns a cobra validator whose error describes the expected arguments.
 func Arguments(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// encode writes defaults too, so that a script finds a field whatever its value.
+// encode includes default values, so that a script finds every field regardless of its value.
 func encode(m proto.Message) []byte {
 	text, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(m)
 	if err != nil {
@@ -21,8 +21,8 @@ func encode(m proto.Message) []byte {
 	return text
 }
 
-// CompactJSON is one line. The library varies its white space on purpose, so
-// it is taken out.
+// CompactJSON returns m as one line of JSON. White space is removed because the library varies it
+// on purpose.
 func CompactJSON(m proto.Message) string {
 	var b bytes.Buffer
 	if err := json.Compact(&b, encode(m)); err != nil {
@@ -44,8 +44,8 @@ func indentJSON(doc []byte) ([]byte, error) {
 }
 
 // escapeHidden escapes characters that a terminal interprets and JSON leaves unescaped: control
-// characters beyond ASCII's first 32, and text directions. In JSON they occur only inside strings,
-// so the document keeps its meaning.
+// characters other than the first 32 of ASCII, and text direction marks. In JSON they occur only
+// inside strings, so the document keeps its meaning.
 func escapeHidden(doc []byte) []byte {
 	if bytes.IndexFunc(doc, isTerminalControl) < 0 {
 		return doc
@@ -67,7 +67,8 @@ func isTerminalControl(r rune) bool {
 	return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
 }
 
-// asYAML keeps the order of the fields: JSON is YAML already, in another style.
+// asYAML converts JSON to YAML and keeps the order of the fields. JSON is already valid YAML, so
+// only the style changes.
 func asYAML(doc []byte) ([]byte, error) {
 	var root yaml.Node
 	if err := yaml.Unmarshal(escapeHidden(doc), &root); err != nil {

@@ -56,7 +56,8 @@ func (a *App) Stream(produce func(write func(line string) error) error) error {
 }
 
 func (a *App) stream(produce func(*lineBuffer) error) error {
-	// Without a handler the signal would end the process, whose node may work for other commands.
+	// Without a handler the signal would end the process, whose node may be working for other
+	// commands.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	defer signal.Stop(broken)
@@ -121,8 +122,8 @@ func ShownPath(path string) string {
 	return path
 }
 
-// lineBuffer writes many lines at a time, but none later than flushDelay. After an error of its writer
-// all calls return that error.
+// lineBuffer writes lines in batches, but delays no line longer than flushDelay. After a write
+// error all calls return that error.
 type lineBuffer struct {
 	mu sync.Mutex // guards the fields below
 	w  *bufio.Writer

@@ -22,7 +22,8 @@ type outcome struct {
 	advice string
 }
 
-// outcomes are those of codes that only the command line has, or that need other advice here.
+// outcomes has the outcomes of error codes that are specific to the command line or that need
+// different advice here.
 var outcomes = map[string]outcome{
 	failure.CodeUsage:         {exit: 2},
 	failure.CodeUnreadable:    {exit: 2},
@@ -58,7 +59,7 @@ func outcomeOf(code, message string) outcome {
 // ExitOf derives the exit code from a stable code.
 func ExitOf(code string) int { return outcomeOf(code, "").exit }
 
-// adviceError is an error with advice that fits better than that of its code.
+// adviceError is an error whose advice replaces the default advice for its code.
 type adviceError struct {
 	error
 	advice string
@@ -66,7 +67,7 @@ type adviceError struct {
 
 func (a *adviceError) Unwrap() error { return a.error }
 
-// WithAdvice replaces the advice that the code of an error has.
+// WithAdvice returns err with advice that replaces the default advice for its code.
 func WithAdvice(err error, advice string) error { return &adviceError{err, advice} }
 
 // codelessError is an error whose code is printed only in JSON.
@@ -77,7 +78,7 @@ func (c codelessError) Unwrap() error { return c.error }
 // WithoutCode keeps the code of an error out of text output, where it would mislead.
 func WithoutCode(err error) error { return codelessError{err} }
 
-// WithLocation adds to an error where in a list or a form it occurred.
+// WithLocation annotates an error with its position in a list or a form.
 func WithLocation(err error, where string) error {
 	m := Describe(err)
 	return &failure.Error{Code: m.GetCode(), Message: where + ": " + m.GetMessage(), Advice: adviceOf(err, m), Err: err}

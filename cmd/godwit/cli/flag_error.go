@@ -14,8 +14,8 @@ import (
 	"godwit/cmd/godwit/option"
 )
 
-// foreignFlags are flags of curl, wget, rsync and rclone with what to use instead. A row applies to
-// the commands that have its flag.
+// foreignFlags lists flags of curl, wget, rsync and rclone, each with its godwit alternative. A row
+// applies to the commands that have the row's flag.
 var foreignFlags = []struct{ names, flag, advice string }{
 	{"C continue-at partial", "no-progress", "godwit resumes automatically when you run the command again"},
 	{"N timestamping z time-cond update", "if-newer", "use --if-newer"},

@@ -36,7 +36,7 @@ func NewLogger(w io.Writer, level string) *slog.Logger {
 	return logger
 }
 
-// SilenceLibraries keeps what libraries write to the standard logger away from standard error.
+// SilenceLibraries keeps the output of libraries that use the standard logger off standard error.
 func SilenceLibraries() {
 	log.SetFlags(0)
 	log.SetOutput(io.Discard)

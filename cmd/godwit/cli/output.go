@@ -11,7 +11,7 @@ import (
 	"godwit/cmd/godwit/terminal"
 )
 
-// How results are written to standard output.
+// Formats of results on standard output.
 const (
 	Table = "table"
 	JSON  = "json"

@@ -25,10 +25,10 @@ import (
 // copyCommand is one invocation of cp. It runs get for a destination in a folder or in S3, and put
 // for a destination on a server.
 type copyCommand struct {
-	// get has the flags that get and put share, and those of get; upload has those of put.
+	// get holds the flags of get, including those shared with put. upload holds the flags of put.
 	get    getCommand
 	upload uploadFlags
-	// downloadOnly and uploadOnly name the flags of one of the two commands.
+	// downloadOnly and uploadOnly name the flags that only get or only put has.
 	downloadOnly, uploadOnly []string
 	source, destination      endFlags
 }
@@ -123,8 +123,8 @@ func (c *copyCommand) run(ctx context.Context, source, destination string) error
 	return g.download(ctx, []string{source})
 }
 
-// locate returns an argument as get and put are to read it, and its endpoint. Unlike these commands,
-// cp never takes a relative path such as example.com/a for a web address.
+// locate returns an argument in the form to pass to get or put, and its endpoint. Unlike these
+// commands, cp never interprets a relative path such as example.com/a as a web address.
 func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
 	place, err := c.get.spec.places.Locate(arg)
 	if err != nil || place.GetRemote() != "" {
@@ -136,7 +136,7 @@ func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
 	return arg, &pb.Endpoint{Url: arg}, nil
 }
 
-// checkEnds refuses a folder as the source, and flags for a server at an end that is on none.
+// checkEnds rejects a folder as the source, and server flags for an end that is not on a server.
 func (c *copyCommand) checkEnds(from, to *pb.Endpoint) error {
 	scheme := locator.SchemeOf(from.GetUrl())
 	if scheme.Known() && !scheme.TakesHTTPOptions() && locator.NamesFolder(from.GetUrl()) {
@@ -163,7 +163,8 @@ func (c *copyCommand) fileURL(source string) (string, error) {
 	return sourceURL(source, local)
 }
 
-// refuse fails if one of some flags was given, which need another kind of destination.
+// refuse returns an error if any of flags was given. The flags need a different kind of
+// destination.
 func (c *copyCommand) refuse(flags []string, kind string) error {
 	if i := slices.IndexFunc(flags, c.get.spec.set.Changed); i >= 0 {
 		return failure.Usagef("--%s needs a destination %s", flags[i], kind)

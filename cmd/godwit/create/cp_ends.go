@@ -56,7 +56,7 @@ func (f *endFlags) check(given *pflag.FlagSet, end *pb.Endpoint) error {
 	return nil
 }
 
-// over returns the options for both ends, with those for this end in their place.
+// over returns the shared options, overridden by the options for this end.
 func (f *endFlags) over(shared networkFlags) networkFlags {
 	n, own := shared, &f.own
 	n.user, n.proxy = cmp.Or(own.user, n.user), cmp.Or(own.proxy, n.proxy)
@@ -83,8 +83,8 @@ type serverSource struct {
 	headers []string
 }
 
-// apply gives each end of an upload its own headers and network settings. Those of the transfer are
-// for its destination.
+// apply gives each end of an upload its own headers and network settings. The settings of the
+// transfer itself apply to the destination.
 func (s *serverSource) apply(t *pb.Transfer) (err error) {
 	download := &pb.Transfer{Source: t.GetSource()}
 	if download.Headers, err = option.Headers(s.headers); err != nil {

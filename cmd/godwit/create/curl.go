@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// addCurlFlags adds the flags that users of curl type by habit, as in -fsSL. All but --silent ask for
-// what godwit does anyway.
+// addCurlFlags adds the flags that curl users type by habit, as in -fsSL. All but --silent request
+// godwit's default behavior.
 func addCurlFlags(cmd *cobra.Command, quiet *bool) {
 	fs := cmd.Flags()
 	fs.BoolP("location", "L", false, "no effect: redirects are always followed")

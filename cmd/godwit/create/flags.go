@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxBody is how much of a --body file is read in bytes; one more than the API
-// accepts, so that it can refuse.
+// maxBody is the number of bytes read from a --body file. It is one more than the API accepts, so
+// that the API rejects a larger file.
 const maxBody = 1<<20 + 1
 
 // specFlags are the flags of downloads and uploads.
@@ -53,7 +53,7 @@ type specFlags struct {
 type downloadFlags struct {
 	specFlags
 	body string
-	// content is that of the file that body names.
+	// content is the content of the file that body names.
 	content   []byte
 	mirrors   []string
 	ifExists  string

@@ -27,9 +27,10 @@ import (
 type getCommand struct {
 	submit.Job
 	spec downloadFlags
-	// out is the destination, folder the one that it is relative to.
+	// out is the destination, which is relative to folder.
 	out, folder string
-	// folderGiven: the folder is the argument after a list, not that of --directory-prefix.
+	// folderGiven reports that the folder is the argument after a list, not the value of
+	// --directory-prefix.
 	folderGiven bool
 	input       string
 	sums        string
@@ -40,13 +41,13 @@ type getCommand struct {
 	literal bool
 	// recursive: the source is a folder.
 	recursive bool
-	// contentDisposition: servers name the files, whatever the URLs say.
+	// contentDisposition reports that servers name the files, regardless of the URLs.
 	contentDisposition bool
 	// checksum has the digest of --checksum, if any.
 	checksum content.Checksums
 	// warned has the warnings printed so far.
 	warned map[string]bool
-	// stdoutLock keeps other commands off the file for standard output.
+	// stdoutLock prevents other commands from using the file for standard output.
 	stdoutLock *os.File
 }
 
@@ -141,7 +142,7 @@ func (g *getCommand) run(ctx context.Context, args []string) error {
 	return g.download(ctx, args)
 }
 
-// download makes the transfers of the command line or the list, and works on them.
+// download creates and runs the transfers of the command line or the list.
 func (g *getCommand) download(ctx context.Context, args []string) error {
 	if err := g.resolveFlags(); err != nil {
 		return err
@@ -191,7 +192,7 @@ func (g *getCommand) resolveIfExists() error {
 	return nil
 }
 
-// resolveFlags checks flags that depend on each other, and sets those that follow from others.
+// resolveFlags checks flags that depend on each other, and sets implied flags.
 func (g *getCommand) resolveFlags() error {
 	if err := g.resolveIfExists(); err != nil {
 		return err
@@ -205,8 +206,7 @@ func (g *getCommand) resolveFlags() error {
 	return g.resolveChecksum()
 }
 
-// warn prints a warning once. Warnings concern checks that are not made, so --quiet does not hide
-// them.
+// warn prints a warning once. Warnings concern skipped checks, so --quiet does not hide them.
 func (g *getCommand) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !g.warned[text] {
 		g.warned[text] = true

@@ -46,7 +46,8 @@ func shownDocument(place string) string {
 	return place
 }
 
-// requireChecksumFile adds the checksums of --checksum-file to those that downloads must have.
+// requireChecksumFile adds the checksums of --checksum-file to the required checksums of the
+// downloads.
 func (g *getCommand) requireChecksumFile(ctx context.Context, s *session.Session, all []*downloadRequest) error {
 	if g.sums == "" || len(all) == 0 {
 		return nil

@@ -10,7 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// continueFrom names the file that another program has left of a download.
+// continueFrom makes the download resume from the partial file that another program has left
+// (--continue-from).
 func (g *getCommand) continueFrom(all []*downloadRequest) error {
 	switch {
 	case g.partial == "":

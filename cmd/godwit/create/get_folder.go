@@ -59,7 +59,7 @@ func (g *getCommand) wildcardOf(arg string) *address.Wildcard {
 	return address.CutWildcard(address.Complete(arg))
 }
 
-// downloadFolder carries out get -r.
+// downloadFolder executes get -r.
 func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 	if name := g.singleFileFlag(); name != "" {
 		return failure.Usagef("--%s applies to single files, not to -r; 'godwit sync' has more options for folders", name)
@@ -85,7 +85,7 @@ func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 	})
 }
 
-// folderArgument returns DIR, or else a default, below --directory-prefix.
+// folderArgument returns the DIR argument, or else the given default, joined to --directory-prefix.
 func (g *getCommand) folderArgument(args []string, otherwise string) string {
 	dir := "./" + otherwise
 	if len(args) == 2 {
@@ -101,7 +101,7 @@ func (g *getCommand) folderArgument(args []string, otherwise string) string {
 }
 
 // downloadMatches downloads the files that match a source with a wildcard. It reports false if the
-// command is one for a single file.
+// command is for a single file.
 func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done bool, err error) {
 	if len(args) == 0 || len(args) > 2 || len(args) == 2 && (locator.SchemeOf(args[1]).HasHost() || args[1] == "-") || g.singleFileFlag() != "" {
 		return false, nil
@@ -122,8 +122,9 @@ func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done b
 	})
 }
 
-// expands reports whether a wildcard is a pattern: nothing has exactly its name, and a file matches.
-// In case of doubt it is a name, whose download reports what is wrong.
+// expands reports whether a wildcard is a pattern, which is the case if nothing has that literal
+// name and a file matches. In case of doubt the wildcard is treated as a name, so that its download
+// reports the error.
 func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address.Wildcard) bool {
 	c := &syncCommand{get: *g}
 	folder, err := c.locate(w.Folder, "URL")
@@ -182,7 +183,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 		filter := w.Filter(g.recursive)
 		want.Filter = &pb.SyncFilter{Include: filter.Include, Exclude: filter.Exclude}
 	}
-	// A name of its own leaves the settings and the runs of other syncs between these folders alone.
+	// A separate name keeps the settings and runs of other syncs between these folders unaffected.
 	identity := []string{from.GetRemote(), locator.ShownLocation(from.GetUrl()), to.GetRemote(), locator.ShownLocation(to.GetUrl())}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append(identity, want.GetFilter().GetInclude()...)))
 	want.Name = fmt.Sprintf("get-%x", sum[:8])
@@ -190,7 +191,7 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 }
 
 // warnOfIndex warns if a download has saved the index page of a folder under a name that does not
-// ask for a page.
+// suggest a web page.
 func (g *getCommand) warnOfIndex(ctx context.Context, s *session.Session, t *pb.Transfer) {
 	if !locator.SchemeOf(t.GetSource().GetUrl()).TakesHTTPOptions() || path.Ext(t.GetDestination().GetUrl()) == ".html" ||
 		cmp.Or(t.GetMethod(), http.MethodGet) != http.MethodGet || g.Detached() {

@@ -23,8 +23,8 @@ const (
 	maxDocument = 4 << 20
 )
 
-// inspectSources asks servers for what the command line does not say: the content of lists,
-// Metalinks and checksum files, and names of files.
+// inspectSources requests from servers the information that the command line lacks: file names, and
+// the content of lists, Metalinks and checksum files.
 func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all []*downloadRequest) ([]*downloadRequest, error) {
 	var err error
 	if g.isStoredList() {
@@ -65,8 +65,8 @@ func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all
 	return all, nil
 }
 
-// rename gives a download the file name that its server has for it. If the server cannot be asked,
-// the transfer reports the error.
+// rename gives a download the file name that its server reports. If the request fails, the transfer
+// reports the error.
 func (g *getCommand) rename(ctx context.Context, s *session.Session, o *downloadRequest) error {
 	t, asked := o.transfer, proto.CloneOf(o.transfer)
 	// A checksum allows a redirect from https to http.
@@ -112,8 +112,8 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 	return found.GetContent(), err
 }
 
-// dropCredentials removes from a download that a document names the credentials that were given for
-// the server of the document.
+// dropCredentials removes the credentials for a document's server from a download that the document
+// names.
 func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
 	if place, err := g.spec.places.Locate(document); err == nil {
 		document = place.GetUrl()

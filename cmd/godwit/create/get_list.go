@@ -29,14 +29,14 @@ const maxUnpackedList = 256 << 20
 // downloadRequest is one download of the command line or of a list.
 type downloadRequest struct {
 	transfer *pb.Transfer
-	// entry is what the transfer was made of. On the command line its Line is the position among the
-	// URLs.
+	// entry is the entry from which the transfer was built. On the command line, its Line is the
+	// position among the URLs.
 	entry manifest.Entry
-	// required are the checksums that the user has given; each is checked. Of those that are listed in
-	// lists and documents, the strongest is checked.
+	// required are the checksums that the user has given, all of which are checked. listed are the
+	// checksums from lists and documents, of which the strongest is checked.
 	required, listed []content.Checksum
-	// named: the destination has a name of its own. nameless: the server has yet to name it.
-	// askedName: the server names it, or has.
+	// named reports that the destination has an explicit name, nameless that the server has yet to
+	// name it, and askedName that the server will name it or has named it.
 	named, nameless, askedName bool
 	// absolute: the destination does not depend on --directory-prefix.
 	absolute     bool
@@ -136,7 +136,7 @@ func (g *getCommand) parseList(saved []byte, base string) (manifest.List, error)
 // isStoredList reports whether the node has to fetch the input file.
 func (g *getCommand) isStoredList() bool { return isSource(g.input) || g.spec.places.Names(g.input) }
 
-// plainName keeps a file name from a document from naming a remote.
+// plainName prevents a file name from a document from being interpreted as a remote.
 func (g *getCommand) plainName(name string) string {
 	if g.spec.places.Names(name) {
 		return strings.Replace(name, ":", "_", 1)
@@ -163,7 +163,7 @@ func (g *getCommand) listRequests(list manifest.List) ([]*downloadRequest, error
 }
 
 // destinationOf joins the folder and the name of an entry. The entry's own folder takes precedence
-// over that of the command.
+// over the command's folder.
 func destinationOf(e manifest.Entry, folder string) string {
 	if e.Dir != "" {
 		folder = e.Dir
@@ -197,7 +197,7 @@ func (g *getCommand) requests(entries []manifest.Entry) ([]*downloadRequest, err
 	return all, nil
 }
 
-// distinct merges repeated entries, and refuses different ones with the same destination.
+// distinct merges repeated entries, and rejects different entries with the same destination.
 func (g *getCommand) distinct(all []*downloadRequest) ([]*downloadRequest, error) {
 	writers := map[string]*downloadRequest{}
 	var kept []*downloadRequest
@@ -280,7 +280,7 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	if e.Size > 0 {
 		t.ExpectedSize = &e.Size
 	}
-	// If another URL leads to another destination, the name comes from the URL.
+	// If a different URL resolves to a different destination, the name comes from the URL.
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")

@@ -52,7 +52,7 @@ func (g *getCommand) readMetalink(arg manifest.Entry) ([]*downloadRequest, error
 	return g.metalinkRequests(files, arg)
 }
 
-// followMetalinks replaces the download of each Metalink by those of its files.
+// followMetalinks replaces the download of each Metalink with the downloads of its files.
 func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, all []*downloadRequest) ([]*downloadRequest, error) {
 	var out []*downloadRequest
 	for _, o := range all {
@@ -65,9 +65,9 @@ func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, al
 	return out, nil
 }
 
-// followMetalink returns the downloads that a request stands for. The document itself is downloaded
-// if it goes to standard output, if the user has given it the name of a Metalink, or if it is in a
-// store.
+// followMetalink returns the downloads that a request expands to. The document itself is downloaded
+// if it goes to standard output, if the user has given the destination a Metalink name, or if the
+// document is in a store.
 func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *downloadRequest) ([]*downloadRequest, error) {
 	url, to := o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl()
 	if g.literal || !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {
@@ -106,8 +106,8 @@ func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *
 	return all, err
 }
 
-// metalinkFiles returns the files of a Metalink with what the command line or the list, as outer, says
-// about the Metalink.
+// metalinkFiles returns the files of a Metalink with the options of outer, the Metalink's entry on
+// the command line or in the list.
 func (g *getCommand) metalinkFiles(saved []byte, outer manifest.Entry) ([]manifest.Entry, error) {
 	list, err := g.parseList(saved, "")
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// maxNumberedStem leaves room in a file name for a suffix and an extension, in bytes.
+// maxNumberedStem limits the stem of a file name, in bytes, so that a suffix and an extension still
+// fit.
 const maxNumberedStem = 200
 
 // asksServerForName reports whether a download whose name is not given takes the server's name.
@@ -34,7 +35,7 @@ func (g *getCommand) setName(t *pb.Transfer, name string) error {
 	return setID(t)
 }
 
-// colliding returns the downloads whose destination is also that of another URL.
+// colliding returns the downloads that share their destination with a different URL.
 func colliding(all []*downloadRequest) []*downloadRequest {
 	destination := func(o *downloadRequest) string {
 		return remotes.Identity(o.transfer.GetDestination().GetUrl(), o.transfer.GetDestination())
@@ -53,8 +54,8 @@ func colliding(all []*downloadRequest) []*downloadRequest {
 	return slices.DeleteFunc(slices.Clone(all), func(o *downloadRequest) bool { return !contested[destination(o)] })
 }
 
-// askOnCollision leaves the names to the servers if several URLs end in the same word without an
-// extension, such as /1/archive and /2/archive. It returns all.
+// askOnCollision lets the servers name the files if several URLs end in the same word without an
+// extension, such as /1/archive and /2/archive. It returns its argument.
 func askOnCollision(all []*downloadRequest) []*downloadRequest {
 	for _, o := range colliding(all) {
 		if !o.named && path.Ext(o.name()) == "" && locator.SchemeOf(o.transfer.GetSource().GetUrl()).TakesHTTPOptions() {
@@ -64,9 +65,9 @@ func askOnCollision(all []*downloadRequest) []*downloadRequest {
 	return all
 }
 
-// separateNameless ends the naming by servers. If that has left several URLs with the same
-// destination, each name that was up to the server gets a hash of its URL, which is the same in the
-// next run.
+// separateNameless runs after the servers have named the files. If several URLs still have the same
+// destination, it adds a hash of the URL to each name that was left to the server. The hash is the
+// same in the next run.
 func (g *getCommand) separateNameless(all []*downloadRequest) error {
 	for _, o := range all {
 		o.nameless = false
@@ -90,8 +91,8 @@ func (g *getCommand) separateNameless(all []*downloadRequest) error {
 	return nil
 }
 
-// nameHint returns a function that tells of the server's name for a completed download that was named
-// after its URL, if the two differ.
+// nameHint returns a function that reports the server's name for a completed download that was
+// named after its URL, if the two names differ.
 func nameHint(all []*downloadRequest) func(*pb.Transfer) string {
 	byDestination := map[string]*downloadRequest{}
 	for _, o := range all {

@@ -59,8 +59,8 @@ func (f *networkFlags) add(cmd *cobra.Command) {
 	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
 }
 
-// load reads files and the environment. Servers get only what the command line names: proxies and
-// passwords of this user's environment are not for them.
+// load reads files and the environment. A godwit server gets only the settings on the command line,
+// not the proxies and passwords of this user's environment.
 func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	n := &pb.Network{Proxy: f.proxy, NoProxy: f.noProxy, InsecureTls: f.insecure, ProxyInsecure: f.proxyInsecure, HostKey: f.hostKey}
 	if f.firstByte != 0 {
@@ -103,7 +103,7 @@ func (f *networkFlags) load(a *cli.App, t *session.Target) (err error) {
 	return nil
 }
 
-// loadCookies makes the cookies of the command, which both ends of a copy share.
+// loadCookies loads the cookies of the command, which both ends of a copy share.
 func (f *networkFlags) loadCookies(a *cli.App, t *session.Target) error {
 	if f.cookies = t.Cookies; f.cookies != nil {
 		return nil
@@ -136,7 +136,7 @@ func fromProxyVariables(n *pb.Network, lookup func(string) (string, bool)) {
 }
 
 // apply adds the network options to a transfer. Credentials become a header, which is stored as a
-// secret. Those of --user take precedence over those in the URL and in the .netrc file.
+// secret. --user takes precedence over credentials in the URL and in the .netrc file.
 func (f *networkFlags) apply(t *pb.Transfer) error {
 	t.Network = f.network
 	remote := t.GetSource()
@@ -153,8 +153,8 @@ func (f *networkFlags) apply(t *pb.Transfer) error {
 	return f.applySSH(t, remote)
 }
 
-// loginFor returns NAME:PASSWORD for a URL, or "". What --user and the URL leave out comes from the
-// netrc file, or else from the terminal.
+// loginFor returns NAME:PASSWORD for a URL, or "". Any part that --user and the URL omit comes from
+// the netrc file, or else from the terminal.
 func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	given := cmp.Or(f.user, strings.TrimSuffix(userinfo, ":"))
 	u, err := url.Parse(bare)
@@ -171,8 +171,8 @@ func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	return given + ":" + password, err
 }
 
-// dropCredentials removes the credentials that were given for the server of the original URL from
-// a download on another server, whose URL came from a document.
+// dropCredentials removes the credentials for the server of the original URL from a download whose
+// URL came from a document and names a different server.
 func (f *networkFlags) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())

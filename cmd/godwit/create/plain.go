@@ -15,7 +15,7 @@ type plainFlag struct {
 	scope []condition
 }
 
-// ignoreSizeFlag belongs to syncs too.
+// ignoreSizeFlag is also a flag of sync.
 var ignoreSizeFlag = plainFlag{
 	"ignore-size", "accept a source that grows while it is read, such as a log; a download cannot resume", func(t *pb.Transfer) any { return &t.IgnoreSize }, nil,
 }

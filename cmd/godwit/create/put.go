@@ -164,7 +164,8 @@ func (p *putCommand) submit(ctx context.Context, all []*pb.Transfer) error {
 	})
 }
 
-// request makes one transfer. Standard input has no source yet, and a form has none at all.
+// request builds one transfer. An upload of standard input has no source yet, and a form has none
+// at all.
 func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer, err error) {
 	if err := p.spec.resolveProtocol(); err != nil {
 		return nil, err
@@ -217,7 +218,7 @@ func (p *putCommand) request(what uploadSource, to *pb.Endpoint) (t *pb.Transfer
 	return t, p.setID(t)
 }
 
-// resolveProtocol checks the flags of a protocol, and sets the protocol that follows from them.
+// resolveProtocol checks the protocol flags, and sets the protocol that they imply.
 func (f *uploadFlags) resolveProtocol() error {
 	presigned := string(remote.ProtocolS3)
 	switch {
@@ -278,8 +279,8 @@ func (p *putCommand) setID(t *pb.Transfer) error {
 	return nil
 }
 
-// sourceURL turns a source into a URL; relative paths start at the current folder. If local, it
-// checks that the file can be read.
+// sourceURL converts a source to a URL; relative paths start at the current folder. If local is
+// set, it checks that the file can be read.
 func sourceURL(source string, local bool) (string, error) {
 	path, isFile := locator.FilePath(source)
 	switch {
@@ -332,7 +333,8 @@ func checkSource(path string) error {
 	return f.Close()
 }
 
-// readPresigned never repeats a value in an error: the URLs are signed.
+// readPresigned reads a file of presigned URLs. Its errors never contain a value, because the URLs
+// are signed.
 func readPresigned(file string) (*pb.Presigned, error) {
 	text, err := readTextFile("--presigned", file)
 	if err != nil {
@@ -345,7 +347,8 @@ func readPresigned(file string) (*pb.Presigned, error) {
 	return p, nil
 }
 
-// adviseLocalFile adds how to send a file of this machine, if a server has refused its path.
+// adviseLocalFile adds advice on sending a local file to err, if a server has refused the file's
+// path.
 func (p *putCommand) adviseLocalFile(err error) error {
 	code := client.CodeOf(err)
 	if len(p.Target.Servers) == 0 || p.from != nil || code != string(errcode.PathDenied) && code != string(errcode.SourceMissing) {

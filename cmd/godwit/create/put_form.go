@@ -34,8 +34,8 @@ func (f *uploadFlags) makeForm(stdin io.Reader, local bool) (*pb.Form, error) {
 	return form, nil
 }
 
-// parsePart reads name=value, name=@path or name=<path, with options behind. It
-// never repeats a value in an error: it may be a password.
+// parsePart parses name=value, name=@path or name=<path, followed by options. Its errors never
+// contain a value, which may be a password.
 func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	name, rest, found := strings.Cut(text, "=")
 	if !found {
@@ -70,7 +70,7 @@ func parsePart(text string, stdin io.Reader, local bool) (*pb.FormPart, error) {
 	return part, nil
 }
 
-// cutKind splits off the character that says that a path follows, 0 for none.
+// cutKind splits off the character that marks a path. The kind is 0 if there is no such character.
 func cutKind(s string) (kind byte, rest string) {
 	if s != "" && (s[0] == '@' || s[0] == '<') {
 		return s[0], s[1:]
@@ -108,7 +108,8 @@ func cutOptions(s string, isPath bool) (value string, options map[string]string,
 	}
 }
 
-// storedPart sets the source of a part to a file or an object, whose name it gets.
+// storedPart sets the source of a part to a file or an object, and gives the part the name of that
+// source.
 func storedPart(part *pb.FormPart, source string, local bool) error {
 	if source == "" || source == fromStdin {
 		return failure.Usagef("a path is missing; standard input can be read as text, with name=<-")
@@ -151,7 +152,7 @@ func readUTF8(flag string, r io.Reader) (string, error) {
 	return string(text), nil
 }
 
-// formIdentity is equal for equal forms.
+// formIdentity returns a string that is equal for equal forms.
 func formIdentity(f *pb.Form) string {
 	var b strings.Builder
 	b.WriteString("form " + f.GetSubtype())

@@ -48,7 +48,7 @@ func (p *putCommand) uploadSources(sources []string) ([]uploadSource, error) {
 	return files, nil
 }
 
-// readList reads a list of paths or URLs, one a line, each with an optional name after a tab.
+// readList reads a list of paths or URLs, one per line, each with an optional name after a tab.
 func (p *putCommand) readList() ([]uploadSource, error) {
 	in := p.App.Stdin
 	if p.input != fromStdin {
@@ -80,8 +80,8 @@ func (p *putCommand) readList() ([]uploadSource, error) {
 	}
 }
 
-// expand returns a source itself, or the files below a local folder. Their names begin with that
-// of the folder, unless it was given with a slash at the end.
+// expand returns the source itself or, for a local folder, the files below it. The file names begin
+// with the folder's name, unless the folder was given with a trailing slash.
 func (p *putCommand) expand(s uploadSource) ([]uploadSource, error) {
 	if _, below, _ := remote.Cut(s.source); p.spec.places.Names(s.source) {
 		return []uploadSource{{s.source, cmp.Or(s.name, path.Base(below))}}, nil

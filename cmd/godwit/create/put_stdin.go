@@ -34,13 +34,13 @@ func (p *putCommand) spool(ctx context.Context, s *session.Session, t *pb.Transf
 	return nil
 }
 
-// spoolReader prints from time to time how much of standard input has been read; nothing is sent
-// before its end.
+// spoolReader periodically prints how much of standard input has been read. Nothing is sent before
+// the input ends.
 type spoolReader struct {
 	r   io.Reader
 	w   io.Writer
 	now func() time.Time
-	// inPlace: each line replaces the one before.
+	// inPlace reports that each line replaces the previous line.
 	inPlace bool
 	// lastPrint is when the last line was printed; at first, when reading began.
 	lastPrint time.Time

@@ -68,7 +68,7 @@ func TestParsePart(t *testing.T) {
 	}
 }
 
-// parsePut parses a command line of put without carrying it out.
+// parsePut parses a command line of put without executing it.
 func parsePut(t *testing.T, args ...string) (*pb.Transfer, *putCommand, error) {
 	t.Helper()
 	a := &cli.App{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Lookup: func(string) (string, bool) { return "", false }}

@@ -18,7 +18,8 @@ import (
 type use struct {
 	*pb.Transfer
 	flags *pflag.FlagSet
-	// server: the command has --server. stdout: the content goes to standard output.
+	// server reports that the command has --server, stdout that the content goes to standard
+	// output.
 	server, stdout bool
 	// absolute: the destination does not depend on --directory-prefix.
 	absolute bool
@@ -31,12 +32,14 @@ type condition struct {
 	holds func(use) bool
 	// otherwise completes the sentence "--flag has no effect".
 	otherwise string
-	// essential: without the effect a check or a protection is lost, so the command is refused.
+	// essential means that a check or a protection is lost if the flag has no effect, so the
+	// command is refused.
 	essential bool
 }
 
-// flagScopes has the conditions of every flag of get and put, which cp has too. A flag without conditions always has
-// its effect, or is refused where it has none: by the command, or by request.Normalize.
+// flagScopes has the conditions of every flag of get and put, which cp shares. A flag without
+// conditions either always has an effect, or is rejected by the command or by request.Normalize
+// where it has none.
 var flagScopes = map[string][]condition{
 	// The destination.
 	"out":              nil,
@@ -128,7 +131,7 @@ var (
 		},
 		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
 	}
-	// Without the effect the user would read from, or write to, another server than the intended one.
+	// If the flag had no effect, the user would read from or write to the wrong server.
 	fromS3 = condition{
 		func(u use) bool {
 			return remotes.TakesFlags(u.GetSource()) || slices.ContainsFunc([]string{"input-file", "checksum-file"}, u.namesObject)
@@ -156,7 +159,8 @@ func without(flag string) condition {
 	return condition{holds: func(u use) bool { return !u.flags.Changed(flag) }, otherwise: "with --" + flag}
 }
 
-// notEmpty catches a script whose variable is not set.
+// notEmpty returns a condition that detects an empty flag value, as from an unset variable in a
+// script.
 func notEmpty(flag string) condition {
 	return condition{func(u use) bool { return u.flags.Lookup(flag).Value.String() != "" }, "with an empty value, so nothing would be checked", true}
 }
@@ -194,8 +198,8 @@ func (u use) sendsTo(has func(locator.Scheme) bool) bool {
 	return u.uploads() && has(locator.SchemeOf(u.GetDestination().GetUrl()))
 }
 
-// canFailIfExists is false for an upload over HTTP with the policy FAIL, which a node cannot tell from
-// the default. Nodes refuse the other policies themselves.
+// canFailIfExists reports false for an HTTP upload with the policy FAIL, which a node cannot
+// distinguish from the default. Nodes reject the other policies themselves.
 func (u use) canFailIfExists() bool {
 	return !u.sendsTo(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 }
@@ -242,7 +246,7 @@ func checkScopesOf(j *submit.Job, flags *pflag.FlagSet, all []use, scopes func(f
 	return err
 }
 
-// checkScopes checks the flags against the uploads that they made.
+// checkScopes checks the flags against the resulting uploads.
 func (p *putCommand) checkScopes(all []*pb.Transfer) error {
 	uses := make([]use, len(all))
 	for i, t := range all {
@@ -251,7 +255,7 @@ func (p *putCommand) checkScopes(all []*pb.Transfer) error {
 	return checkScopes(&p.Job, p.spec.set, uses)
 }
 
-// checkScopes checks the flags against the downloads that they made.
+// checkScopes checks the flags against the resulting downloads.
 func (g *getCommand) checkScopes(all []*downloadRequest) error {
 	uses := make([]use, len(all))
 	for i, o := range all {

@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// stdoutFile returns the file for content that goes to standard output. It is kept until all of it
-// is written, so that the same command, run again, need not fetch it again. Equal commands that run
-// at the same time have files of their own, because each removes its file at the end.
+// stdoutFile returns the file for content that goes to standard output. The file is kept until all
+// content is written, so that a repeated command need not fetch it again. Identical commands that
+// run concurrently get separate files, because each removes its file at the end.
 func (g *getCommand) stdoutFile(url string) (string, error) {
 	if len(g.Target.Servers) > 0 {
 		return "", failure.Usagef("with --server the result stays there: give a DEST, and read it with 'godwit transfer cat ID'")
@@ -40,8 +40,8 @@ func (g *getCommand) unlockStdout() {
 	}
 }
 
-// lockFreeName returns name, or name-2, name-3… if other processes have locked those before, and
-// the locked file that stands for it.
+// lockFreeName returns the first of name, name-2, name-3… that no other process has locked, and its
+// locked lock file.
 func lockFreeName(name string) (string, *os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return "", nil, err

@@ -216,7 +216,8 @@ func (c *syncCommand) template(source, destination string) (t *pb.Transfer, err 
 	return t, checkScopesOf(&g.Job, f.set, []use{{Transfer: scope}}, syncScopes)
 }
 
-// connect gives an end on a server its headers and network settings. With two, both ends are on servers.
+// connect sets the headers and network settings of an end that is on a server. The argument two
+// reports that both ends are on servers.
 func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err error) {
 	f := &c.get.spec
 	if err := own.check(f.set, end); err != nil || !locator.SchemeOf(end.GetUrl()).HasHost() {
@@ -241,8 +242,8 @@ func (c *syncCommand) connect(end *pb.Endpoint, own *endFlags, two bool) (err er
 	return nil
 }
 
-// locate returns the endpoint for an argument. Like cp, sync never takes a relative path for a web
-// address.
+// locate returns the endpoint for an argument. Like cp, sync never interprets a relative path as a
+// web address.
 func (c *syncCommand) locate(arg, what string) (*pb.Endpoint, error) {
 	arg = c.get.expandHost(arg)
 	place, err := c.get.spec.places.Locate(arg)

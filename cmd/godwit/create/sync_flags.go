@@ -145,7 +145,8 @@ func (f *syncFlags) hook() (hook *pb.Webhook, err error) {
 	return hook, err
 }
 
-// syncScopes returns the conditions of a flag of sync: those of get for the connection and the command.
+// syncScopes returns the conditions of a sync flag. Flags for the connection and the command have
+// the same conditions as in get.
 func syncScopes(flag string) []condition {
 	switch flag {
 	case "if-exists", "checksum-file":

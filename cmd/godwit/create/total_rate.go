@@ -31,15 +31,16 @@ func (r *totalRate) Set(text string) error {
 	return err
 }
 
-// apply makes a transfer share the rate with the others of its command. The key is the same when the
-// command is repeated, even with a longer list, so that old and new transfers share one rate. It is too
-// short to confirm a guess of a password in a URL.
+// apply makes a transfer share the rate with the other transfers of its command. The key stays the
+// same when the command is repeated, even with a longer list, so that old and new transfers share
+// one rate. The key is too short to confirm a guessed password in a URL.
 func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
 	if r.text == "" {
 		return
 	}
 	if r.key == "" {
-		// Without them, equal commands from different places share a rate.
+		// Without the host and the folder, identical commands from different places would share a
+		// rate.
 		host, _ := os.Hostname()
 		folder, _ := os.Getwd()
 		identity := append([]string{host, folder}, flags.Args()...)

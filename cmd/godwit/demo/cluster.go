@@ -20,8 +20,8 @@ import (
 const (
 	// totalShards is the number of shards of a cluster.
 	totalShards = 1024
-	// startTimeout bounds the start of all nodes; pollInterval is the time between two looks at
-	// how they share the shards.
+	// startTimeout bounds the start of all nodes. pollInterval is the time between checks of their
+	// shard distribution.
 	startTimeout = 30 * time.Second
 	pollInterval = 100 * time.Millisecond
 )
@@ -111,8 +111,8 @@ func (n *process) kill() {
 	<-n.exited
 }
 
-// waitUntilBalanced waits until the nodes report the same distribution of shards twice in a row:
-// after that no shard moves without a reason.
+// waitUntilBalanced waits until the nodes report the same distribution of shards twice in a row.
+// From then on, no shard moves without a reason.
 func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("the nodes were not one cluster after %s", startTimeout))
 	defer cancel()
@@ -128,8 +128,8 @@ func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
 	return nil
 }
 
-// shardDistribution returns how many shards each node has, or "" unless n nodes have all shards
-// among them.
+// shardDistribution returns how many shards each node has, or "" unless n nodes together own all
+// shards.
 func shardDistribution(nodes []*pb.Node, n int) (share string) {
 	var all int32
 	for _, node := range nodes {

@@ -18,22 +18,24 @@ import (
 
 const (
 	mebibyte = 1 << 20
-	// minSize is the minimum size of a file in bytes: a much smaller one is fetched as one part,
-	// of which nothing is left after a kill.
+	// minSize is the minimum size of a file in bytes. A much smaller file is fetched as one part,
+	// which a kill would lose completely.
 	minSize = 8 * mebibyte
 	// maxTransfers is small enough for all transfers to run on one node.
 	maxTransfers = 32
 	// maxNodes is how many processes one machine can run.
 	maxNodes = 9
-	// connections of at least 16 parts are in flight: a kill leaves the others.
+	// connections is how many of a file's 16 or more parts are in flight. A kill does not affect
+	// the other parts.
 	connections = 4
-	// maxWaste is how many bytes of a transfer may be sent twice although its node lives: the
-	// content of socket buffers when a connection is closed because another one has reached its
-	// range.
+	// maxWaste is how many bytes of a transfer may be sent twice even if its node is not killed.
+	// These bytes are in the socket buffers when a connection is closed because another connection
+	// has reached its range.
 	maxWaste = connections * mebibyte / 2
-	// defaultPace is how long the origin takes for a file: long enough to be followed.
+	// defaultPace is how long the origin takes to send a file. It is long enough for a user to
+	// watch.
 	defaultPace = 9 * time.Second
-	// killAtPercent of all bytes a node is killed.
+	// killAtPercent is the percentage of all bytes at which a node is killed.
 	killAtPercent = 40
 )
 
@@ -44,9 +46,9 @@ type command struct {
 	transfers  int
 	size       int64
 	noProgress bool
-	// ui shows it on the web page too.
+	// ui also shows the demo on the web page.
 	ui bool
-	// pace is how long the origin takes for a file; tests have no time.
+	// pace is how long the origin takes to send a file. Tests shorten it.
 	pace time.Duration
 	// corrupt makes the origin send a wrong byte, so that a test can see the demo
 	// fail.
@@ -153,8 +155,8 @@ func errorf(format string, args ...any) error {
 	return &failure.Error{Code: failure.CodeDemo, Message: fmt.Sprintf(format, args...)}
 }
 
-// open makes the temporary folder, without symbolic links in its path because a
-// node follows none, and starts the server.
+// open creates the temporary folder and starts the server. The folder's path has no symbolic links,
+// because a node does not follow them.
 func (p *demoRun) open() (err error) {
 	if p.folder, err = os.MkdirTemp("", "godwit-demo-"); err == nil {
 		p.folder, err = filepath.EvalSymlinks(p.folder)

@@ -26,12 +26,12 @@ type demoRun struct {
 	folder  string
 	server  *origin
 	cluster []*process
-	// api calls the first node that answers.
+	// api calls the first node that responds.
 	api *client.Client
 	// downloads are the downloads, in the order of their files.
 	downloads []*download
-	// killed is the name of the killed node, "" before; percent is how much of all bytes had
-	// arrived then.
+	// killed is the name of the killed node, or "" before the kill. percent is the share of all
+	// bytes that had arrived at the kill.
 	killed   string
 	killedAt time.Time
 	percent  int64
@@ -48,12 +48,13 @@ type download struct {
 	// owners are the nodes that owned the download, one for each epoch.
 	owners []string
 	epoch  int64
-	// orphaned: the killed node owned it; resumed is when it had an owner again.
+	// orphaned reports that the killed node owned the download. resumed is when the download had an
+	// owner again.
 	orphaned bool
 	resumed  time.Time
 }
 
-// execute starts the downloads, kills a node, and waits until the others have finished.
+// execute starts the downloads, kills a node, and waits until the other nodes have finished.
 func (p *demoRun) execute(ctx context.Context) error {
 	if err := p.open(); err != nil {
 		return err

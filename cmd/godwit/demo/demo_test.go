@@ -21,8 +21,8 @@ import (
 	"godwit/cmd/godwit/failure"
 )
 
-// The demo fails if the origin sends a wrong byte. With one node, that is started again and all
-// other checks succeed.
+// The demo fails if the origin sends a wrong byte. A single node is restarted after the kill, and
+// all other checks succeed.
 func TestDemoFailsWhenTheContentIsWrong(t *testing.T) {
 	t.Parallel()
 	var out, log bytes.Buffer
@@ -108,7 +108,7 @@ func TestDemoPage(t *testing.T) {
 	}
 }
 
-// testPace leaves a node the time to record progress.
+// testPace gives a node enough time to record progress.
 const testPace = 3 * time.Second
 
 func testDemo(nodes int, out, log io.Writer) *command {

@@ -65,7 +65,7 @@ func hexSHA256(r io.Reader) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)), err
 }
 
-// pacedWriter paces and counts the body of an answer.
+// pacedWriter paces and counts the body of a response.
 type pacedWriter struct {
 	http.ResponseWriter
 	ctx  context.Context // the request's, which ends when its client is gone
@@ -86,8 +86,8 @@ type origin struct {
 	url, secret string
 	http        *http.Server
 
-	// runs are the ids of the group's tasks by signed deliveries: a delivery may be repeated,
-	// under one id.
+	// runs holds the task ids of the group's signed deliveries. A repeated delivery has the same
+	// id.
 	runs sync.Map
 }
 
@@ -117,8 +117,8 @@ func startOrigin(files []*download, corrupt bool) (*origin, error) {
 	return s, nil
 }
 
-// limitSendBuffer keeps the send buffer of a connection small: what is in it when the connection
-// ends was counted as sent, and never received.
+// limitSendBuffer keeps the send buffer of a connection small, because bytes that are still
+// buffered when the connection ends count as sent but are never received.
 func limitSendBuffer(ctx context.Context, c net.Conn) context.Context {
 	if conn, ok := c.(*net.TCPConn); ok {
 		_ = conn.SetWriteBuffer(burst) // after an error the counts are less exact
@@ -126,7 +126,7 @@ func limitSendBuffer(ctx context.Context, c net.Conn) context.Context {
 	return ctx
 }
 
-// finished takes a delivery of the webhook.
+// finished handles a delivery of the webhook.
 func (s *origin) finished(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, mebibyte))
 	if err == nil {

@@ -12,7 +12,7 @@ import (
 const (
 	// pagePace is how long the origin takes for a file if the web page is shown.
 	pagePace = 30 * time.Second
-	// pageTimeout is how long the web page stays.
+	// pageTimeout is how long the web page stays available.
 	pageTimeout = 24 * time.Hour
 )
 

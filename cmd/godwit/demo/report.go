@@ -11,17 +11,17 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// outcome is the outcome of a demo as scripts read it.
+// outcome is the machine-readable result of a demo.
 type outcome struct {
-	// OK: everything held.
+	// OK reports that all checks passed.
 	OK         bool     `json:"ok"`
 	Nodes      int      `json:"nodes"`
 	KilledNode string   `json:"killedNode"`
 	Transfers  []result `json:"transfers"`
 	// Sync is the folder that was synced meanwhile.
 	Sync folderResult `json:"sync"`
-	// TakeoverSeconds is from the kill until the last of the interrupted
-	// transfers had an owner again.
+	// TakeoverSeconds is the time from the kill until the last interrupted transfer had an owner
+	// again.
 	TakeoverSeconds float64 `json:"takeoverSeconds"`
 	// TaskRuns is how many tasks the transfers' group has triggered.
 	TaskRuns int `json:"taskRuns"`
@@ -34,9 +34,9 @@ type result struct {
 	ID          string `json:"id"`
 	Status      string `json:"status"`
 	SHA256Match bool   `json:"sha256Match"`
-	// Restarts is how often it began again at byte 0.
+	// Restarts is how often the transfer restarted at byte 0.
 	Restarts int32 `json:"restarts"`
-	// Epochs is how many owners it had.
+	// Epochs is how many owners the transfer had.
 	Epochs int `json:"epochs"`
 	// RefetchedBytes is how many bytes were sent more than once.
 	RefetchedBytes int64 `json:"refetchedBytes"`
@@ -80,7 +80,8 @@ func (p *demoRun) report() outcome {
 	return r
 }
 
-// isSame reports whether the result has the server's content, and the transfer the right checksum.
+// isSame reports whether the result has the server's content and the transfer has the right
+// checksum.
 func (d *download) isSame(path string) bool {
 	result, err := os.Open(path)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// finishedDemo is a successful demo: n1 was killed and n3 went on with its download, the first;
-// the second was on n2.
+// finishedDemo returns a successful demo in which n1 was killed and n3 resumed n1's download, which
+// is the first. The second download ran on n2.
 func finishedDemo(t *testing.T) *demoRun {
 	t.Helper()
 	p := &demoRun{

@@ -40,7 +40,7 @@ const (
 type Error struct {
 	Code    string
 	Message string
-	// Advice is what the user can do; if "", that of the code applies.
+	// Advice tells the user what to do. If it is "", the advice for the code applies.
 	Advice string
 	Err    error
 }
@@ -53,7 +53,7 @@ func Usagef(format string, args ...any) error {
 	return &Error{Code: CodeUsage, Message: fmt.Sprintf(format, args...)}
 }
 
-// Unreadable says which flag named a file that cannot be read.
+// Unreadable returns the error for an unreadable file, with the flag that named the file.
 func Unreadable(flag string, err error) error {
 	name := "the file"
 	if path := (*fs.PathError)(nil); errors.As(err, &path) {

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// group is a title with the names that belong under it, in their order and separated by spaces. A
-// name with * is a pattern, which applies to names that no group lists. The group without names
-// takes all that are left.
+// group is a title with a space-separated, ordered list of the names under it. A name with * is a
+// pattern, which applies to names that no group lists. The group without names gets all remaining
+// names.
 type group struct{ title, names string }
 
 type groups []group

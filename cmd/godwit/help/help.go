@@ -22,7 +22,7 @@ const (
 	shortExamples = 3
 )
 
-// Install gives all commands below root their help and the flags --help and --help-all. columns
+// Install adds the help and the flags --help and --help-all to all commands below root. columns
 // returns the width of the terminal, or 0 if there is none.
 func Install(root *cobra.Command, columns func() int) {
 	flags, all := root.PersistentFlags(), false

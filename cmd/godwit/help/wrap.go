@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// maxNameWidth is the widest name beside which a description begins. The description of a longer
-// name begins on the next line.
+// maxNameWidth is the widest name that shares a line with its description. The description of a
+// longer name begins on the next line.
 const maxNameWidth = 30
 
 func (p page) lines() int { return strings.Count(p.text(maxWidth), "\n") }

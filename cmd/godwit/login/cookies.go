@@ -23,9 +23,9 @@ import (
 type Cookies struct {
 	// Shared means that each download gets the cookies that the downloads before it have received.
 	Shared bool
-	// loaded has the cookies of the file. Current also has those from responses.
+	// loaded holds the cookies from the file. current also holds the cookies from responses.
 	loaded, current cookies.Jar
-	// warn is nil without a file. Reported has the warnings about expired cookies so far.
+	// warn is nil if there is no file. reported holds the warnings about expired cookies so far.
 	warn     func(string)
 	reported map[string]bool
 }

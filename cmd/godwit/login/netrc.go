@@ -25,8 +25,8 @@ func NetrcPath(a *cli.App) string {
 	return filepath.Join(config.HomeFolder(a.Lookup), ".netrc")
 }
 
-// ReadNetrc reads the file at [NetrcPath]. Most downloads need no login, so that one that cannot be read is
-// only worth a warning.
+// ReadNetrc reads the file at [NetrcPath]. Most downloads need no login, so an unreadable file
+// causes only a warning.
 func ReadNetrc(a *cli.App) Netrc {
 	path := NetrcPath(a)
 	content, err := a.ReadOnce(path)
@@ -42,8 +42,8 @@ func ReadNetrc(a *cli.App) Netrc {
 	return Netrc(content)
 }
 
-// Login returns NAME:PASSWORD for a host, or "". It takes the first machine of that name, or else the
-// default entry if byDefault is set.
+// Login returns NAME:PASSWORD for a host, or "". It uses the first machine entry with that name, or
+// else the default entry if byDefault is set.
 func (n Netrc) Login(host string, byDefault bool) string {
 	e, ok := n.find(host, byDefault, func(e netrcEntry) bool { return e.user != "" || e.password != "" })
 	if !ok {

@@ -11,7 +11,7 @@ type netrcEntry struct {
 	user, password string
 }
 
-// entries parses the file as curl does. A value may stand on another line than its keyword, and
+// entries parses the file as curl does. A value may be on a different line from its keyword, and
 // unknown words are skipped.
 func (n Netrc) entries() []netrcEntry {
 	all := []netrcEntry{{}} // the first takes the words before any machine
@@ -45,7 +45,8 @@ func (n Netrc) entries() []netrcEntry {
 
 const netrcSpace = " \t\r\n"
 
-// cutNetrcValue cuts the value of a keyword. On the keyword's line it may start with #.
+// cutNetrcValue cuts the value of a keyword. A value on the same line as its keyword may start with
+// #.
 func cutNetrcValue(s string) (value, rest string) {
 	if s = strings.TrimLeft(s, " \t"); strings.HasPrefix(s, "#") {
 		return cutNetrcWord(s)

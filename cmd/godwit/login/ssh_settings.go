@@ -78,18 +78,18 @@ func (s *SSHSettings) load() (err error) {
 // Names reports whether the configuration has a Host line for a name.
 func (s *SSHSettings) Names(host string) bool { return s.load() == nil && s.config.Names(host) }
 
-// SSHTarget is a server of a transfer, with what the command line has for the login there.
+// SSHTarget is a server of a transfer, with the login options that the command line has for it.
 type SSHTarget struct {
 	URL *url.URL
 	// User may be empty.
 	User                string
 	HasKey, HasPassword bool
-	// Mirror means that the transfer is from another server, so that no key is unlocked for this one.
+	// Mirror means that the server is only a mirror of the transfer, so no key is unlocked for it.
 	Mirror bool
 }
 
-// Resolve returns the configuration for a server, and the keys for it and its jump hosts that were
-// unlocked with a passphrase.
+// Resolve returns the configuration for a server, and the keys that were unlocked with a passphrase
+// for the server and its jump hosts.
 func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 	asked := sshconfig.Host{Name: strings.ToLower(target.URL.Hostname()), Port: target.URL.Port(), User: target.User}
 	route, err := s.route(asked, target.URL.Hostname())
@@ -107,7 +107,7 @@ func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 		}
 	}
 	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
-		// The keys of a transfer would replace the agent and the default files otherwise.
+		// Otherwise the transfer's keys would replace the agent and the default files.
 		server.IdentityFiles = SSH(s.App).Keys
 	}
 	return sshconfig.Format(asked, route), keys, nil
@@ -186,9 +186,9 @@ func IsSSHCertificate(file string) bool {
 	return sshkey.Certificate(firstPublic(text)) != nil
 }
 
-// unlockKeys returns the keys for some hosts that have a passphrase and are not in the agent, without
-// the passphrase and with their certificates. The default key files count only if a flag has a
-// passphrase, or if there is no other key.
+// unlockKeys returns the hosts' passphrase-protected keys that are not in the agent, decrypted and
+// with their certificates. The default key files are considered only if a flag gives a passphrase
+// or if there is no other key.
 func (s *SSHSettings) unlockKeys(hosts []sshconfig.Host) (string, error) {
 	var all []string
 	for _, h := range hosts {
@@ -217,7 +217,7 @@ func (s *SSHSettings) hasUsableKey(h sshconfig.Host, files []string) bool {
 	}) || !h.IdentitiesOnly && len(s.agentKeys(h.Agent)) > 0
 }
 
-// unlockFile returns nil for a key that needs no passphrase or gets none.
+// unlockFile returns nil if the key needs no passphrase or if no passphrase is available.
 func (s *SSHSettings) unlockFile(file, agent string) (key []byte, err error) {
 	if key, done := s.unlocked[file]; done {
 		return key, nil
@@ -272,7 +272,8 @@ func (s *SSHSettings) askPassphrase(file string, text []byte) (key []byte, err e
 	return key, err
 }
 
-// agentKeys returns the public keys of an agent, "" for that of the environment.
+// agentKeys returns the public keys of the agent at socket. An empty socket means the agent of the
+// environment.
 func (s *SSHSettings) agentKeys(socket string) (keys []ssh.PublicKey) {
 	if !s.Personal || socket == sshconfig.NoAgent {
 		return nil

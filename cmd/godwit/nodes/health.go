@@ -18,7 +18,7 @@ import (
 	"godwit/node/config"
 )
 
-// healthTimeout is how long the servers may take to answer.
+// healthTimeout is how long the servers may take to respond.
 const healthTimeout = 5 * time.Second
 
 // defaultServer is the default API address of a node on this machine.
@@ -50,11 +50,11 @@ stopping. Use this command as the health check of a container.`,
 	return cmd
 }
 
-// serverHealth is the answer of one server in JSON.
+// serverHealth is the response of one server in JSON.
 type serverHealth struct {
 	Server string `json:"server"`
 	Ready  bool   `json:"ready"`
-	// Code and Reason say why it is not ready.
+	// Code and Reason explain why the server is not ready.
 	Code   string `json:"code,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }
@@ -82,8 +82,8 @@ func health(ctx context.Context, a *cli.App, s *session.Session, timeout time.Du
 	return worst(rows)
 }
 
-// worst returns the most important failure, or nil: a server that does not answer is worse than
-// one that is not ready.
+// worst returns the most important failure, or nil. A server that does not respond is worse than a
+// server that is not ready.
 func worst(rows []serverHealth) error {
 	var out error
 	for _, row := range rows {

@@ -63,7 +63,8 @@ func newLinkClose(a *cli.App) *cobra.Command {
 	}, new(string))
 }
 
-// newLinkCommand opens a link for a time, or closes it with an empty one.
+// newLinkCommand returns a command that opens a link for the duration in span, or closes the link
+// if span is empty.
 func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command {
 	var t session.Target
 	cmd.Args = cli.Arguments(1, 1)
@@ -105,7 +106,7 @@ func linkTable(w io.Writer, links []*pb.Link) {
 	tb.Print(w)
 }
 
-// price returns the cost of the used part of the budget or, without a budget, that of 1 GB.
+// price returns the cost of the used part of the budget or, without a budget, the cost of 1 GB.
 func price(l *pb.Link) string {
 	switch {
 	case l.GetPrice() == 0:

@@ -76,7 +76,7 @@ func newNodeCommand(a *cli.App, v nodeVerb) *cobra.Command {
 // completionTimeout is how long a shell waits for the names of nodes.
 const completionTimeout = 2 * time.Second
 
-// completeNodes completes a name with those that the servers know.
+// completeNodes completes an argument with the node names that the servers know.
 func completeNodes(a *cli.App, t *session.Target) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 || option.FromEnvironment(cmd.Flags(), a.Lookup) != nil {

@@ -73,8 +73,8 @@ type drainer interface {
 	Drain(ctx context.Context, name string) (*pb.Node, error)
 }
 
-// followDrain drains a node and prints what is left at intervals. Begun reports whether the drain
-// may have started.
+// followDrain drains a node and periodically prints the remaining work. The result begun reports
+// whether the drain may have started.
 func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (drained *pb.Node, begun bool, err error) {
 	before, err := c.Node(ctx, name)
 	if err != nil {
@@ -98,7 +98,8 @@ func followDrain(ctx context.Context, c drainer, name string, out io.Writer) (dr
 	}
 }
 
-// printRemaining prints what a node still has. Errors are ignored: the drain itself reports them.
+// printRemaining prints the remaining work of a node. Errors are ignored, because the drain itself
+// reports them.
 func printRemaining(ctx context.Context, c drainer, name string, out io.Writer) {
 	ctx, cancel := context.WithTimeout(ctx, progress.LineInterval)
 	defer cancel()

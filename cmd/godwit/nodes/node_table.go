@@ -28,7 +28,7 @@ func freeSlots(n *pb.Node) string {
 	return fmt.Sprintf("%d/%d", n.GetLoad().GetFreeSlots(), n.GetLoad().GetSlots())
 }
 
-// stateText is the state, and that a node is given nothing new.
+// stateText returns the state of a node, and whether the node is cordoned.
 func stateText(n *pb.Node) string {
 	if n.GetCordoned() {
 		return n.GetState().String() + ",cordoned"
@@ -39,7 +39,7 @@ func stateText(n *pb.Node) string {
 // stateColors: red for dead nodes, green for serving ones, yellow for all others.
 var stateColors = terminal.Palette{"DEAD": terminal.Red, "DEAD,cordoned": terminal.Red, "ALIVE": terminal.Green, "": terminal.Yellow}
 
-// nodeDetails describes a node in full, one line a property.
+// nodeDetails describes a node in full, one property per line.
 func nodeDetails(w io.Writer, n *pb.Node) {
 	terminal.Properties(w, [][2]string{
 		{"name", n.GetName()},

@@ -13,7 +13,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// slowDrain gives away one shard each second, and sometimes does not answer.
+// slowDrain hands over one shard per second, and sometimes does not respond.
 type slowDrain struct {
 	began  time.Time
 	shards int

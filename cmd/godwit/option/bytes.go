@@ -14,7 +14,7 @@ type Bytes = config.ByteSize
 
 // Rate is a flag that holds a rate limit: a number, where "10M" and "10M/s" are the same, or a schedule.
 type Rate struct {
-	// Bytes is per second; 0 is no limit.
+	// Bytes is the limit in bytes per second; 0 means no limit.
 	Bytes    int64
 	Schedule string
 }

@@ -17,8 +17,8 @@ func Variable(flag string) string {
 	return "GODWIT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// FromEnvironment fills the flags that the command line left alone. A flag
-// filled here counts as given, so that it also outranks the configuration file.
+// FromEnvironment fills the flags that the command line did not set. Such a flag is treated as
+// given, so it also takes precedence over the configuration file.
 func FromEnvironment(flags *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -48,7 +48,7 @@ func splitList(s string) ([]string, error) {
 	return r.Read()
 }
 
-// Assign sets a flag as if it had been given, replacing a repeated one.
+// Assign sets a flag as if it had been given. The values of a repeated flag are replaced.
 func Assign(f *pflag.Flag, values []string) error {
 	set := func() error { return f.Value.Set(values[0]) }
 	if slice, repeats := f.Value.(pflag.SliceValue); repeats {

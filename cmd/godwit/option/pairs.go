@@ -8,8 +8,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Headers reads lines like 'Name: value' and leaves out those about the connection. Its errors
-// never repeat a value: it may be a credential.
+// Headers parses lines like 'Name: value' and omits connection headers. Its errors never contain a
+// value, which may be a credential.
 func Headers(lines []string) ([]*pb.Header, error) {
 	var headers []*pb.Header
 	for _, line := range lines {

@@ -8,7 +8,8 @@ import (
 	"godwit/cmd/godwit/failure"
 )
 
-// Authorities reads the PEM file that a flag names, "" for none.
+// Authorities reads the CA certificates in the PEM file that a flag names. It returns "" if no file
+// is named.
 func Authorities(flag, file string) (string, error) {
 	if file == "" {
 		return "", nil

@@ -12,7 +12,7 @@ import (
 // maxSecretFile is how much of a file with secrets is read, in bytes.
 const maxSecretFile = 64 << 10
 
-// Secret reads the first secret of a file that has one a line, "" for none.
+// Secret reads the first secret of a file with one secret per line. It returns "" if there is none.
 func Secret(flag, name string) (string, error) {
 	file, err := os.Open(name)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// StartTime is a flag that holds a time to come, by the clocks of this machine.
+// StartTime is a flag that holds a future time, by the clock of this machine.
 type StartTime struct{ time.Time }
 
 // Add adds the flag.
@@ -42,8 +42,8 @@ func (f *StartTime) Message() *timestamppb.Timestamp {
 	return timestamppb.New(f.Time)
 }
 
-// parseStart reads a time of day, which is the next one, a date with a time, or how long
-// it is until then.
+// parseStart parses a time of day, which means its next occurrence, a date with a time, or a
+// duration from now.
 func parseStart(text string, now time.Time) (time.Time, error) {
 	if clock, err := time.Parse("15:04", text); err == nil {
 		year, month, day := now.Date()

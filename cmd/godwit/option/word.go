@@ -47,8 +47,8 @@ func AddWord(cmd *cobra.Command, value *string, name, short, usage string, allow
 	}
 }
 
-// Enum finds the API's number of a word: "unrestricted-only" is
-// UNRESTRICTED_ONLY. The empty word is the unspecified value.
+// Enum returns the API's enum value for a word: "unrestricted-only" is UNRESTRICTED_ONLY. The empty
+// word is the unspecified value.
 func Enum[E ~int32](values map[string]int32, word string) E {
 	return E(values[strings.ToUpper(strings.ReplaceAll(word, "-", "_"))])
 }

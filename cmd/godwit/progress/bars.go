@@ -24,10 +24,10 @@ const (
 	totalPriority = 1 << 20
 )
 
-// Bars draws a bar for each running transfer, and a total for several.
+// Bars draws a bar for each running transfer, and a total if there are several.
 //
-// The library draws in goroutines of its own. So that they need no lock, they get immutable views
-// through atomic pointers.
+// The library draws in its own goroutines. They get immutable views through atomic pointers, so
+// they need no lock.
 type Bars struct {
 	w      io.Writer
 	p      *mpb.Progress
@@ -55,8 +55,8 @@ type view struct {
 	meter meter
 }
 
-// NewBars shows progress on a terminal that is columns wide, or 0 if that is unknown. Expected is the
-// number of transfers, 0 when that is open.
+// NewBars returns a display for a terminal that is columns wide; 0 means an unknown width. Expected
+// is the number of transfers, or 0 if unknown.
 func NewBars(w io.Writer, columns, expected int) *Bars {
 	l := layoutFor(cmp.Or(columns, 80))
 	s := &Bars{
@@ -108,7 +108,8 @@ func (s *Bars) update(t *pb.Transfer) string {
 	return ""
 }
 
-// draw adds a bar if there is room for it; among several, only running transfers get one.
+// draw adds a bar if there is space for it. With several transfers, only running transfers get a
+// bar.
 func (s *Bars) draw(t *pb.Transfer) *bar {
 	several := s.total != nil
 	if client.Terminal(t.GetStatus()) || several && (len(s.drawn) >= maxBars || t.GetStatus() != pb.Transfer_RUNNING) {
@@ -126,7 +127,7 @@ func (s *Bars) draw(t *pb.Transfer) *bar {
 	return b
 }
 
-// end takes a bar off the list; among several it also leaves the screen.
+// end removes a bar from the list. With several transfers, the bar also disappears from the screen.
 func (s *Bars) end(b *bar, t *pb.Transfer) {
 	if t.GetStatus() == pb.Transfer_COMPLETED {
 		b.b.SetTotal(-1, true)

@@ -76,8 +76,8 @@ func (v *view) right(l layout) string {
 	return strings.TrimRight(fit(strings.TrimRight(text, " "), room), " ")
 }
 
-// fit pads or shortens a text to a width in characters; the end of a file name
-// tells more than its middle.
+// fit pads or shortens a text to a width in characters. It keeps the end, which in a file name is
+// more informative than the middle.
 func fit(s string, width int) string {
 	n := utf8.RuneCountInString(s)
 	if n <= width {

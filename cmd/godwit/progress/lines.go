@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// LineInterval is how often progress is written where it is not watched live.
+// LineInterval is how often progress is written to output that is not watched live.
 const LineInterval = 5 * time.Second
 
 // manyTransfers is the number above which only the total is written.
@@ -24,7 +24,8 @@ type Lines struct {
 	w        io.Writer
 	interval time.Duration
 	now      func() time.Time
-	// single: there is one transfer; totalOnly: there are too many for lines of their own.
+	// single reports that there is one transfer, totalOnly that there are too many for individual
+	// lines.
 	single, totalOnly bool
 
 	mu    sync.Mutex // guards the fields below
@@ -42,7 +43,7 @@ type line struct {
 	at     time.Time
 }
 
-// NewLines shows progress as plain lines, one of each transfer in an interval at most.
+// NewLines returns a display that writes plain lines, at most one per transfer and interval.
 func NewLines(w io.Writer, expected int, interval time.Duration, now func() time.Time) *Lines {
 	return &Lines{
 		w: w, interval: interval, now: now, single: expected == 1, totalOnly: expected > manyTransfers,
@@ -108,7 +109,7 @@ func (l *Lines) showFailure(t *pb.Transfer) {
 	}
 }
 
-// showTotal writes the sum once in an interval.
+// showTotal writes the total once per interval.
 func (l *Lines) showTotal() {
 	now := l.now()
 	l.total.observe(now, l.sum.moved)

@@ -17,7 +17,7 @@ const minSampleInterval = 200 * time.Millisecond
 type meter struct {
 	at       time.Time
 	position int64
-	// rate is in bytes a second; known after two samples.
+	// rate is in bytes per second, and is known after two samples.
 	rate  float64
 	known bool
 }
@@ -49,7 +49,7 @@ func (m *meter) follow(now time.Time, t *pb.Transfer) {
 	}
 }
 
-// remaining is the time that the rest will take, or negative when unknown.
+// remaining returns the estimated time left, or a negative duration if it is unknown.
 func (m *meter) remaining(total int64) time.Duration {
 	if !m.known || m.rate < 1 || total < m.position {
 		return -1

@@ -6,10 +6,10 @@ import pb "godwit/protos/godwit/v1"
 // Display shows the progress of transfers on standard error. It is safe for
 // concurrent use.
 type Display interface {
-	// Show takes the newest state of a transfer.
+	// Show displays the latest state of a transfer.
 	Show(t *pb.Transfer)
-	// Note writes a line that stays.
+	// Note writes a line that stays on the screen.
 	Note(line string)
-	// Close leaves the screen in order; nothing is shown after it.
+	// Close cleans up the screen. Nothing is shown afterwards.
 	Close()
 }

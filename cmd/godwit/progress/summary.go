@@ -39,7 +39,8 @@ func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 type BatchSummary struct {
 	// Verb is "downloaded" or "uploaded".
 	Verb string
-	// Moved files were transferred by this command; Kept files were in place already.
+	// Moved counts the files that this command transferred, Kept the files that were already in
+	// place.
 	Moved, Kept, Failed   int
 	MovedBytes, KeptBytes int64
 }
@@ -82,7 +83,7 @@ func TimeAndRate(elapsed time.Duration, fetched int64) string {
 	return text
 }
 
-// shortTime has a tenth of a second where that says something.
+// shortTime formats a duration, with tenths of a second where they matter.
 func shortTime(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%.1fs", d.Seconds())

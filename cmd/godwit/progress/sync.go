@@ -16,7 +16,7 @@ import (
 // as a line every few seconds. It is not safe for concurrent use.
 type Sync struct {
 	w io.Writer
-	// width is that of the terminal, 0 if w is none.
+	// width is the width of the terminal, or 0 if w is not a terminal.
 	width        int
 	bytes, files meter
 	last         time.Time
@@ -33,7 +33,7 @@ func NewSync(w io.Writer, now time.Time) *Sync {
 	return s
 }
 
-// Show takes the newest state.
+// Show displays the latest state.
 func (s *Sync) Show(m *pb.Sync, now time.Time) {
 	s.bytes.observe(now, m.GetProgress().GetBytesDone())
 	s.files.observe(now, int64(m.GetProgress().GetFilesDone()))
@@ -78,7 +78,8 @@ func (s *Sync) rate() string {
 	return rateText(&s.bytes)
 }
 
-// timeLeft goes by the bytes, and by the files where the listing has no sizes.
+// timeLeft estimates the remaining time from the bytes or, if the listing has no sizes, from the
+// number of files.
 func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	left := s.bytes.remaining(p.GetBytesTotal())
 	if p.GetBytesDone() == p.GetBytesTotal() {

@@ -53,7 +53,7 @@ func (s *share) add(other share, sign int) {
 // newTally expects at least the given number of transfers.
 func newTally(expected int) tally { return tally{expected: expected, shares: map[string]share{}} }
 
-// update notes the newest state of a transfer; the same state twice counts once.
+// update records the latest state of a transfer. A repeated state is counted once.
 func (s *tally) update(t *pb.Transfer) {
 	now := shareOf(t)
 	if before, seen := s.shares[t.GetId()]; seen {
@@ -64,8 +64,9 @@ func (s *tally) update(t *pb.Transfer) {
 	s.sum.add(now, 1)
 }
 
-// text is "120/1000 files, 2 failed, 3.1 GiB/~25.0 GiB, 10.0 MiB/s, ETA 37m22s". The meter observes
-// moved. Sizes that are not known yet count as the average of the known ones, which the tilde shows.
+// text returns a line like "120/1000 files, 2 failed, 3.1 GiB/~25.0 GiB, 10.0 MiB/s, ETA 37m22s".
+// The meter m samples s.moved. Unknown sizes are estimated as the average of the known sizes, which
+// the tilde indicates.
 func (s *tally) text(m *meter) string {
 	files := max(s.expected, len(s.shares))
 	amount, eta := terminal.Bytes(s.sum.position), ""

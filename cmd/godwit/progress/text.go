@@ -21,7 +21,7 @@ func Name(t *pb.Transfer) string {
 	return terminal.Printable(path.Base(locator.Literal(place)))
 }
 
-// Direction is the way of the bytes in one word.
+// Direction returns the direction of a transfer as one word.
 func Direction(t *pb.Transfer) string {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		return "upload"
@@ -82,7 +82,7 @@ func answerDue(t *pb.Transfer) string {
 	return ""
 }
 
-// StatusText is the status, with the reason where it does not run.
+// StatusText returns the status of a transfer, with the reason if the transfer is not running.
 func StatusText(t *pb.Transfer) string {
 	s := strings.ToLower(t.GetStatus().String())
 	if t.GetStatus() == pb.Transfer_PAUSED {
@@ -112,8 +112,8 @@ func pauseText(t *pb.Transfer, reason pb.Transfer_PauseReason) string {
 	return strings.ReplaceAll(strings.ToLower(reason.String()), "_", " ")
 }
 
-// CodeMisleads reports whether the error of a transfer has a code of HTTP although the transfer uses
-// SFTP or FTP, which share these codes.
+// CodeMisleads reports whether the error of a transfer has an HTTP error code although the transfer
+// uses SFTP or FTP, which share these codes.
 func CodeMisleads(t *pb.Transfer) bool {
 	source, destination := locator.SchemeOf(t.GetSource().GetUrl()), locator.SchemeOf(t.GetDestination().GetUrl())
 	return strings.HasPrefix(t.GetError().GetCode(), "http.") &&
@@ -131,7 +131,7 @@ func Reason(t *pb.Transfer) string {
 	return ErrorText(t.GetError())
 }
 
-// retryText says when a waiting transfer tries again, or "".
+// retryText describes when a waiting transfer is retried, or returns "".
 func retryText(t *pb.Transfer, now time.Time) string {
 	waits := t.GetStatus() == pb.Transfer_QUEUED || t.GetStatus() == pb.Transfer_PAUSED
 	if !waits || t.GetRetryTime() == nil || t.GetWaitReason() != "" { // the wait reason includes the retry time

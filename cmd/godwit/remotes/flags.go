@@ -53,8 +53,8 @@ func (f *settingFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 }
 
-// remote returns the settings of the command line. Current has the name, and the URL and the user
-// that apply if the command line has none.
+// remote returns the settings of the command line. The argument current supplies the name, and also
+// the URL and the user if the command line has none.
 func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{Name: current.GetName(), ReadOnly: f.readOnly, User: f.user, HostKey: f.hostKey, S3: &pb.S3Settings{
 		Endpoint: f.endpoint, Region: f.region, Addressing: f.addressing, Profile: f.profile, Unsigned: f.unsigned, RequesterPays: f.payer == "requester",
@@ -95,7 +95,7 @@ func (f *settingFlags) changedFields(r *pb.Remote) (fields []string) {
 	return slices.Compact(slices.Sorted(slices.Values(fields)))
 }
 
-// setURL sets the root of a remote to a URL or a local path, and the login to that in the URL.
+// setURL sets the root of a remote to a URL or a local path, and takes the login from the URL.
 func setURL(r *pb.Remote, place string) error {
 	url, userinfo := locator.CutLogin(address.Complete(place))
 	if _, _, short := remote.Cut(url); short {

@@ -16,9 +16,9 @@ import (
 	"godwit/cmd/godwit/terminal"
 )
 
-// outcome is what became of one section of an rclone configuration.
+// outcome is the result of importing one section of an rclone configuration.
 type outcome struct {
-	// Section is the name in the configuration, Name that of the remote.
+	// Section is the name in the configuration. Name is the name of the remote.
 	Section string `json:"section"`
 	Name    string `json:"name,omitempty"`
 	// Status is "imported", "skipped" or "failed".

@@ -20,8 +20,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Places turns the places of a command into endpoints: it resolves NAME:PATH, and applies the flags
-// for S3. Without [Places.Connect] no name is that of a remote. Places is not safe for concurrent use.
+// Places converts the places of a command to endpoints: it resolves NAME:PATH and applies the flags
+// for S3. Remotes are recognized only after [Places.Connect]. Places is not safe for concurrent
+// use.
 type Places struct {
 	endpoint, profile, payer string
 	unsigned                 bool
@@ -31,7 +32,7 @@ type Places struct {
 	get func(name string) (*pb.Remote, error)
 	// known has the result of each lookup, nil for a name that no remote has.
 	known map[string]*pb.Remote
-	// supported reports that the node has shown that it knows remotes and S3 settings.
+	// supported reports that the node is known to support remotes and S3 settings.
 	supported bool
 }
 
@@ -114,7 +115,7 @@ func (p *Places) Advise(err error, place string) error {
 	return err
 }
 
-// Short returns a place that Locate turns into the endpoint again.
+// Short returns a place that Locate converts back to the endpoint.
 func (p *Places) Short(m *pb.Endpoint) string {
 	r := p.known[m.GetRemote()]
 	if r == nil {
@@ -164,6 +165,6 @@ func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
 	return nil
 }
 
-// Identity returns a text that differs between endpoints that may name different files. The URL is
-// the canonical form of that of the endpoint.
+// Identity returns a text that differs between endpoints that may name different files. The
+// argument url is the endpoint's URL in canonical form.
 func Identity(url string, m *pb.Endpoint) string { return url + translate.ToAccount(m).Identity() }

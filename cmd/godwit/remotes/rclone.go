@@ -69,7 +69,8 @@ func parseRclone(text string, readFile func(name string) (string, error)) ([]imp
 	return all, nil
 }
 
-// unquote removes the quotes with which rclone writes values that have blanks at their ends or quotes.
+// unquote removes the quotes that rclone puts around values that contain quotes or begin or end
+// with blanks.
 func unquote(value string) string {
 	for _, quote := range []string{"`", `"""`} {
 		if inner, found := strings.CutPrefix(value, quote); found && strings.HasSuffix(inner, quote) {
@@ -193,7 +194,8 @@ func (s *section) skip(format string, args ...any) {
 	}
 }
 
-// refuse skips a section that has an option without which godwit would reach something else.
+// refuse skips a section that sets any of the given options. If godwit ignored such an option, it
+// would access something else.
 func (s *section) refuse(keys ...string) {
 	for _, key := range keys {
 		if value := s.take(key); value != "" && value != "false" {

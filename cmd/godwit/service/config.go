@@ -48,7 +48,7 @@ func (n *nodeFlags) add(cmd *cobra.Command) {
 	fs.BoolVar(&c.Insecure, "insecure", false, "allow the API to listen on a non-loopback address without a token and TLS")
 }
 
-// addStores adds the flags that say where state and results lie.
+// addStores adds the flags that specify where state and results are stored.
 func (n *nodeFlags) addStores(cmd *cobra.Command) {
 	fs, c := cmd.Flags(), &n.cfg
 	fs.StringVar(&n.file, "config", "", "read settings from this YAML `file`, whose keys are the flag names")
@@ -59,7 +59,7 @@ func (n *nodeFlags) addStores(cmd *cobra.Command) {
 	cli.AddLogLevel(cmd, &c.LogLevel, "info", "minimum level of log messages on standard error")
 }
 
-// config is the configuration: flags over environment over file over defaults.
+// config returns the configuration. The order of precedence is flags, environment, file, defaults.
 func (n *nodeFlags) config(a *cli.App, given *pflag.FlagSet) (config.Config, error) {
 	if n.file != "" {
 		err := keepSetFlags(given, func() (err error) {

@@ -1,5 +1,5 @@
-// Package service has the commands that run a node and look after what it needs:
-// its configuration, its state store and its certificates.
+// Package service has the commands that run a node and manage its configuration, state store and
+// certificates.
 package service
 
 import (
@@ -68,8 +68,8 @@ same shared folders as --file-root.`,
 	return cmd
 }
 
-// warnOfProxyVariables logs that a node without a proxy of its own does not use that of the
-// environment, which commands do use.
+// warnOfProxyVariables logs that a node without a configured proxy ignores the proxy of the
+// environment, unlike commands.
 func warnOfProxyVariables(ctx context.Context, a *cli.App, cfg *config.Config) {
 	if cfg.Proxy != "" {
 		return

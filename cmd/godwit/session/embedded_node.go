@@ -14,7 +14,7 @@ import (
 // another one.
 type attachment interface {
 	HTTPClient() *http.Client
-	// Hosting tells that the node runs in this process.
+	// Hosting reports whether the node runs in this process.
 	Hosting() bool
 	// Closed is closed when the process that runs the node has ended.
 	Closed() <-chan struct{}
@@ -32,8 +32,8 @@ type embeddedNode struct {
 	mu   sync.Mutex // guards the fields below; held while joining
 	at   attachment
 	left bool
-	// failure is why the node of this process failed. It is not started again: it would fail too,
-	// or miss what this one did.
+	// failure is the error with which the node of this process failed. The node is not restarted,
+	// because a new node would fail too, or miss what the old node did.
 	failure error
 }
 
@@ -95,7 +95,7 @@ func (m *embeddedNode) leave(ctx context.Context) error {
 	if m.at == nil {
 		return nil
 	}
-	// Otherwise the node would wait for these connections to notice.
+	// Otherwise the node would wait for these connections to close.
 	m.at.HTTPClient().CloseIdleConnections()
 	return m.at.Close(ctx)
 }

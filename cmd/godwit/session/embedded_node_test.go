@@ -20,7 +20,7 @@ type fakeAttachment struct {
 	server *httptest.Server
 	closed chan struct{}
 	left   bool
-	// failure is why its node has ended.
+	// failure is the error with which the node has ended.
 	failure error
 }
 
@@ -85,7 +85,7 @@ func TestEmbeddedNodeJoinsAgain(t *testing.T) {
 	}
 }
 
-// A failed node in this process is not started again: its error becomes the command's.
+// A failed node in this process is not restarted, and the command returns the node's error.
 func TestEmbeddedNodeEndsWithItsNode(t *testing.T) {
 	only, joined := newFakeAttachment(t, "only"), 0
 	m := &embeddedNode{join: func(context.Context) (attachment, error) { joined++; return only, nil }}

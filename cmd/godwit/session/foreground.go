@@ -15,8 +15,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// stopTimeout is how long an interrupted command may take to end. What it cannot record in that
-// time, because a disk is full for example, the next command finds out.
+// stopTimeout is how long an interrupted command may take to end. Any state that it cannot record
+// in that time, for example because a disk is full, is recovered by the next command.
 const stopTimeout = 10 * time.Second
 
 // MaxCalls is how many calls, each for one transfer, a command makes at the same time.
@@ -25,14 +25,14 @@ const MaxCalls = 64
 // Without a server, a transfer runs only while a command works on it. Other commands that use its
 // data folder meanwhile do not resume it.
 
-// Unattended reports whether no command works on a transfer, which no user has paused.
+// Unattended reports whether no command works on a transfer although no user has paused it.
 func Unattended(t *pb.Transfer) bool {
 	reasons := t.GetPauseReasons()
 	return slices.Contains(reasons, pb.Transfer_SYSTEM_POLICY) && !slices.Contains(reasons, pb.Transfer_APPLICATION) && t.GetWaitReason() == ""
 }
 
-// WatchAndResume is Watch, and resumes transfers that no command works on, such as those of a
-// process that ran the node and has ended.
+// WatchAndResume is like Watch, but also resumes transfers that no command works on, for example
+// because the process that ran the node has ended.
 func (s *Session) WatchAndResume(ctx context.Context, ids ...string) iter.Seq2[*pb.Transfer, error] {
 	return s.Resuming(ctx, s.Watch(ctx, ids...))
 }
@@ -57,14 +57,14 @@ func (s *Session) Resuming(ctx context.Context, states iter.Seq2[*pb.Transfer, e
 	}
 }
 
-// obstacle is why a transfer waits under an owner.
+// obstacle is the reason why a transfer waits, with the epoch of the transfer's owner.
 type obstacle struct {
 	reason string
 	epoch  int64
 }
 
-// offerSettings tells the node that this command works on a transfer that waits, which may be for a
-// command with credentials. Starting a transfer that was started before has no other effect.
+// offerSettings notifies the node that this command works on a waiting transfer, which may be
+// waiting for a command with credentials. Starting an already started transfer has no other effect.
 func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
 	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
 	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {
@@ -74,8 +74,8 @@ func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map
 	_, _ = s.Start(ctx, t.GetId()) // after an error the transfer keeps its settings, and the watch shows why it waits
 }
 
-// PauseAll pauses the transfers of an interrupted command; other commands that work on them resume
-// them. With a server they go on.
+// PauseAll pauses the transfers of an interrupted command. Other commands that work on the
+// transfers resume them. On a server the transfers keep running.
 func (s *Session) PauseAll(transfers ...*pb.Transfer) {
 	if !s.Embedded() {
 		return
@@ -89,7 +89,8 @@ func (s *Session) PauseAll(transfers ...*pb.Transfer) {
 	transferService := godwitv1connect.NewTransferServiceClient(s.node, node.AttachedURL)
 	var g errgroup.Group
 	g.SetLimit(MaxCalls)
-	// The newest first: queued transfers would start in place of those that stop.
+	// Pause the newest first. Otherwise queued transfers would start in place of the paused
+	// transfers.
 	for _, t := range slices.Backward(transfers) {
 		if ctx.Err() != nil {
 			break

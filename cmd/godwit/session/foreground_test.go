@@ -13,7 +13,7 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// lateServer shows a transfer as paused that has ended meanwhile.
+// lateServer reports a transfer as paused although the transfer has already ended.
 type lateServer struct {
 	godwitv1connect.UnimplementedTransferServiceHandler
 }

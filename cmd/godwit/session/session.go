@@ -1,6 +1,6 @@
 // Package session connects a command to the servers that its flags name, or to the node of a data
-// folder, which runs in this process unless another one runs it. It also creates the commands that
-// need nothing else.
+// folder. That node runs in this process unless another process already runs it. The package also
+// creates the commands that need only a session.
 package session
 
 import (
@@ -34,14 +34,14 @@ const rejoinTimeout = time.Minute
 // Session is a client, with the embedded node if there is one.
 type Session struct {
 	*client.Client
-	// Servers are as given; none for an embedded node.
+	// Servers are the servers as given by the user; empty for an embedded node.
 	Servers []string
 	node    *embeddedNode
 	// stopBy is the deadline of an interrupted command, zero for others.
 	stopBy time.Time
 }
 
-// Embedded tells that there is no server: the node belongs to the data folder.
+// Embedded reports whether the session uses the node of the data folder instead of a server.
 func (s *Session) Embedded() bool { return s.node != nil }
 
 // leave closes the embedded node: its transfers can be resumed. It does not use the command's
@@ -92,7 +92,7 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if _, err := m.current(ctx); err != nil {
 		return nil, err
 	}
-	// The process that runs the node may be killed during a call; then this one runs it.
+	// The process that runs the node may be killed during a call. This process then runs the node.
 	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
 	if err != nil {
 		return nil, err
@@ -101,8 +101,8 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 }
 
 // tokenSource returns a function that reads the token file for each call, because Kubernetes and CI
-// systems replace short-lived tokens. While the file is missing or empty, and for a pipe, which can be
-// read only once, the function returns the previous token.
+// systems replace short-lived tokens. The function returns the previous token while the file is
+// missing or empty, and if the file is a pipe, which can be read only once.
 func tokenSource(file string) (func(context.Context) (string, error), error) {
 	if file == "" {
 		return nil, nil
@@ -120,10 +120,10 @@ func tokenSource(file string) (func(context.Context) (string, error), error) {
 	}, err
 }
 
-// copyBuffer is how much of a result is written at a time in bytes.
+// copyBuffer is how many bytes of a result are written at a time.
 const copyBuffer = 256 << 10
 
-// Cat writes the result of a transfer somewhere, as it arrives.
+// Cat writes the result of a transfer to w as it arrives.
 func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64) error {
 	r := s.Read(ctx, id, offset)
 	defer r.Close()
@@ -134,8 +134,8 @@ func (s *Session) Cat(ctx context.Context, w io.Writer, id string, offset int64)
 // onlyWriter hides other methods of a writer, so that io.CopyBuffer uses the buffer.
 type onlyWriter struct{ io.Writer }
 
-// joinDataDir attaches to the node of a data folder, which it starts in this process if no other
-// one runs it.
+// joinDataDir attaches to the node of a data folder, and starts the node in this process if no
+// other process runs it.
 func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login.Cookies, log *slog.Logger) (attachment, error) {
 	netrc := sync.OnceValue(func() login.Netrc { return login.ReadNetrc(a) })
 	return node.Attach(ctx, node.EmbedConfig{

@@ -52,8 +52,8 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 	fs.StringVar(&t.keyFile, "tls-key", "", "PEM `file` with the private key for --tls-cert")
 }
 
-// checkNamespace refuses --namespace without a server, also because -n means something else to curl,
-// wget and rsync. The variable may stay set for commands without a server.
+// checkNamespace rejects --namespace without a server, partly because -n means something else in
+// curl, wget and rsync. The environment variable may stay set for commands without a server.
 func (t *Target) checkNamespace(a *cli.App) error {
 	variable, _ := a.Lookup(option.Variable("namespace"))
 	switch {
@@ -89,7 +89,7 @@ func (t *Target) DataFolder(lookup func(string) (string, bool)) (string, error) 
 	return filepath.Abs(t.DataDir)
 }
 
-// tlsConfig returns nil for the defaults: the system's authorities, and no client certificate.
+// tlsConfig returns nil for the defaults, which are the system's CAs and no client certificate.
 func (t *Target) tlsConfig() (*tls.Config, error) {
 	if t.CAFile == "" && t.CertFile == "" && t.keyFile == "" {
 		return nil, nil
@@ -112,7 +112,7 @@ func (t *Target) tlsConfig() (*tls.Config, error) {
 	return cfg, err
 }
 
-// Command has a command work with a session and print in the format that -o asks for.
+// Command sets up cmd to call work with a session, and to print in the format that -o selects.
 func (t *Target) Command(a *cli.App, cmd *cobra.Command, work func(context.Context, *Session, []string) error) *cobra.Command {
 	t.Add(cmd)
 	a.AddOutput(cmd)
@@ -162,8 +162,7 @@ func (t *Target) Leave() {
 	}
 }
 
-// WithCluster opens a session with servers: a node that is embedded in this
-// process has no others.
+// WithCluster is like With, but requires servers, because an embedded node has no peers.
 func (t *Target) WithCluster(ctx context.Context, a *cli.App, do func(*Session) error) error {
 	if len(t.Servers) == 0 {
 		return failure.Usagef("--server is missing: name a server of the cluster, such as --server http://127.0.0.1:7480")

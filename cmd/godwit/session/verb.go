@@ -56,7 +56,7 @@ func Removal(use, short, example string, gone proto.Message, do func(*Session, c
 	}
 }
 
-// Collect reads all that a list yields.
+// Collect returns all values that a list yields.
 func Collect[T any](list iter.Seq2[T, error]) (all []T, err error) {
 	for one, err := range list {
 		if err != nil {

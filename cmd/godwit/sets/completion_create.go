@@ -150,7 +150,8 @@ func (c *completionCommand) addTask(g *pb.CompletionGroup) error {
 	return nil
 }
 
-// run creates the group, and prints the secret if the server made one: it is not returned again.
+// run creates the group. If the server generated a secret, run prints it, because the server does
+// not return it again.
 func (c *completionCommand) run(ctx context.Context, s *session.Session, want *pb.CompletionGroup) error {
 	create := s.CreateCompletionGroup
 	if c.again {
@@ -182,7 +183,7 @@ func (c *completionCommand) run(ctx context.Context, s *session.Session, want *p
 	return nil
 }
 
-// parseDeadline reads a time, or how long there is from now on.
+// parseDeadline parses a time, or a duration from now.
 func parseDeadline(text string, now time.Time) (*timestamppb.Timestamp, error) {
 	if text == "" {
 		return nil, nil

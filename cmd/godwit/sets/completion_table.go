@@ -23,7 +23,7 @@ func completionTable(a *cli.App, w io.Writer, groups []*pb.CompletionGroup, now 
 	tb.Print(w)
 }
 
-// taskState is where the task of a group is, "" for none.
+// taskState returns the state of a group's task, or "" if there is no task.
 func taskState(g *pb.CompletionGroup) string {
 	if t := g.GetTask(); t.GetId() != "" {
 		return terminal.Lowered(t.GetStatus())

@@ -76,7 +76,7 @@ func (c *waitCommand) progress() func(*pb.CompletionGroup) {
 	}
 }
 
-// groupError returns the error for a group with failed members, or that failed itself.
+// groupError returns the error for a group that has failed or has failed members.
 func groupError(g *pb.CompletionGroup) error {
 	m := g.GetMembers()
 	if bad := m.GetFailed() + m.GetCanceled(); bad > 0 {

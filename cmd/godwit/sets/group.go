@@ -49,7 +49,7 @@ type groupFlags struct {
 	behavior string
 	limit    int32
 	strict   bool
-	// timetable says when members run.
+	// timetable is the schedule on which members run.
 	timetable string
 }
 

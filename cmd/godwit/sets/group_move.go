@@ -9,7 +9,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// moveFlags say where a member goes.
+// moveFlags specify the new position of a member.
 type moveFlags struct {
 	first, last, playFromHere bool
 	before, after             string
@@ -51,7 +51,7 @@ the earlier ones, and the running transfer returns to the queue.`,
 	return cmd
 }
 
-// request needs exactly one place.
+// request builds the request. The flags must specify exactly one position.
 func (f *moveFlags) request(name, id string) (*pb.MoveTransferRequest, error) {
 	r := &pb.MoveTransferRequest{Name: name, Id: id, Other: f.before + f.after}
 	places := 0

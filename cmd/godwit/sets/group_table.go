@@ -21,7 +21,7 @@ func groupTable(w io.Writer, groups []*pb.Group, now time.Time) {
 	tb.Print(w)
 }
 
-// behaviorText is the behavior, and whatever else holds members back.
+// behaviorText describes the behavior of a group, and anything else that holds its members back.
 func behaviorText(g *pb.Group) string {
 	s := terminal.Lowered(g.GetBehavior())
 	if g.GetStrictOrder() {
@@ -48,7 +48,7 @@ func memberText(m *pb.GroupMembers) string {
 	return fmt.Sprintf("%d running, %d queued, %d paused", m.GetRunning(), m.GetQueued(), m.GetPaused())
 }
 
-// groupDetails describes a group in full; members stand in their order.
+// groupDetails describes a group in full, with its members in order.
 func groupDetails(w io.Writer, g *pb.Group) {
 	rows := [][2]string{
 		{"name", g.GetName()},

@@ -18,10 +18,11 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// maxTemplate bounds a file with a transfer in bytes; the API takes no more.
+// maxTemplate is the size limit of a transfer template file in bytes, which is also the API's
+// limit.
 const maxTemplate = 1 << 20
 
-// readTransfer reads a transfer in JSON or YAML, of which JSON is a part.
+// readTransfer reads a transfer in YAML or in JSON, which is a subset of YAML.
 func readTransfer(file string, stdin io.Reader) (*pb.Transfer, error) {
 	if file != "-" {
 		f, err := os.Open(file)
@@ -45,7 +46,7 @@ func readTransfer(file string, stdin io.Reader) (*pb.Transfer, error) {
 	return t, nil
 }
 
-// parseTransfer never repeats a value in an error: it may be a credential.
+// parseTransfer parses a transfer. Its errors never contain a value, which may be a credential.
 func parseTransfer(text []byte) (*pb.Transfer, error) {
 	doc, err := textfile.YAML(text)
 	if err != nil {
@@ -58,8 +59,8 @@ func parseTransfer(text []byte) (*pb.Transfer, error) {
 	return t, fillMessage(t.ProtoReflect(), doc, "")
 }
 
-// fillMessage sets the fields of a message to those of a YAML mapping. Errors name
-// the line and the field, which is below of parent.
+// fillMessage sets the fields of a message from a YAML mapping. Errors name the line and the
+// field's path below parent.
 func fillMessage(m protoreflect.Message, node *yaml.Node, parent string) error {
 	if node.Kind != yaml.MappingNode {
 		return fmt.Errorf("line %d: %s must have fields of its own", node.Line, strings.TrimSuffix(parent, "."))
@@ -126,7 +127,7 @@ func fillField(m protoreflect.Message, field protoreflect.FieldDescriptor, value
 	return nil
 }
 
-// fillWord takes a word of an enumeration also as flags have it: "high" is HIGH.
+// fillWord sets an enum field. It also accepts the spelling of flags: "high" is HIGH.
 func fillWord(m protoreflect.Message, field protoreflect.FieldDescriptor, value *yaml.Node, name string) error {
 	words := field.Enum().Values()
 	word := words.ByName(protoreflect.Name(strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(value.Value), "-", "_"))))

@@ -232,7 +232,7 @@ func (f *warmFlags) completion() (*pb.CompletionGroup, error) {
 	return g, c.addTask(g)
 }
 
-// readList reads a list that is here.
+// readList reads a local list.
 func readList(name string) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {

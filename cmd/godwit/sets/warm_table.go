@@ -119,7 +119,8 @@ func runError(s *pb.WarmSet) error {
 	return nil
 }
 
-// showSecret shows the secret of a webhook, "" for none; other formats have it already.
+// showSecret prints the secret of a webhook, unless it is "". JSON and YAML output already contains
+// the secret.
 func showSecret(a *cli.App, secret string) {
 	if secret == "" || a.Format != cli.Table {
 		return

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/locator"
 )
 
-// webhookFlags say what receiver a task calls, and how.
+// webhookFlags specify which receiver a task calls, and how.
 type webhookFlags struct {
 	url, secretFile, format, timeout string
 	headers                          []string
@@ -53,7 +53,7 @@ func (f *webhookFlags) message() (*pb.Webhook, error) {
 	if f.secretFile == "" {
 		return hook, nil
 	}
-	// An empty file does not ask for a secret to be made.
+	// An empty file is an error, not a request to generate a secret.
 	hook.Secret, err = option.Secret("--webhook-secret-file", f.secretFile)
 	if err == nil && hook.GetSecret() == "" {
 		err = failure.Usagef("--webhook-secret-file: the file is empty")

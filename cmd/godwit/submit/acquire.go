@@ -21,32 +21,34 @@ import (
 	"godwit/transfer/locator"
 )
 
-// maxSeries bounds how many ended transfers of the same command are skipped:
-// a command repeated that often sits in a loop.
+// maxSeries bounds how many ended transfers of the same command are skipped. A command that is
+// repeated this often is stuck in a loop.
 const maxSeries = 1000
 
 // step is what a command does with an existing transfer that has its id.
 type step int
 
 const (
-	// stepFollow: it is under way; wait for it.
+	// stepFollow waits for a transfer that is in progress.
 	stepFollow step = iota
-	// The next three also wait for it afterwards.
+	// The next three steps also wait for the transfer afterwards.
 	stepStart
 	stepResume
 	stepRetry
-	// stepCheckResult: it is completed; if its result is gone, a new transfer is made.
+	// stepCheckResult checks the result of a completed transfer, and creates a new transfer if the
+	// result is gone.
 	stepCheckResult
-	// stepCreateNext: it has ended; the command creates the next transfer of its series.
+	// stepCreateNext creates the next transfer in the series of a transfer that has ended.
 	stepCreateNext
-	// stepCancelAndCreateNext: as stepCreateNext, but the bytes of the old one are removed first.
+	// stepCancelAndCreateNext is like stepCreateNext, but first removes the bytes of the old
+	// transfer.
 	stepCancelAndCreateNext
-	// stepRefuse: it is under way with other options.
+	// stepRefuse fails the command, because the transfer is in progress with different options.
 	stepRefuse
 )
 
-// nextStep decides what to do. Same says that the transfer has the options of this command, start
-// that it shall run.
+// nextStep returns the step for an existing transfer. The argument same reports that the transfer
+// has the options of this command, and start that the transfer should run.
 func nextStep(t *pb.Transfer, same, start bool) step {
 	switch t.GetStatus() {
 	case pb.Transfer_COMPLETED:
@@ -87,11 +89,11 @@ func liveStep(t *pb.Transfer, start bool) step {
 // acquired is the transfer of a command.
 type acquired struct {
 	t *pb.Transfer
-	// done: it was completed before, and its result still exists.
+	// done reports that the transfer had already completed and its result still exists.
 	done bool
 	// unchanged: the server said that the source has not changed.
 	unchanged bool
-	// restarts is how often it had restarted before this command.
+	// restarts is how often the transfer had restarted before this command.
 	restarts int32
 }
 
@@ -101,26 +103,27 @@ type acquirer struct {
 	// note prints a line that says what the command waits for.
 	note  func(line string)
 	start bool
-	// derivedID: the id was derived from source and destination, so that another one may be tried;
-	// otherwise the user chose it.
+	// derivedID reports that the id was derived from source and destination, so a different id may
+	// be used. Otherwise the user chose the id.
 	derivedID bool
 	// onlyNewer: an existing file is kept if it is current, even without a record of its download.
 	onlyNewer bool
-	// continueFile: an existing file at the destination is continued.
+	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
-	// last are all earlier downloads; nil if the server has to be asked for each destination.
+	// last holds the earlier downloads, or is nil if the server must be queried for each
+	// destination.
 	last lastDownloads
-	// lastUploads has the number of the newest upload of each series; nil if the server has to be
-	// asked for each.
+	// lastUploads holds the number of the newest upload of each series, or is nil if the server
+	// must be queried for each series.
 	lastUploads map[string]int
 	// lastWriters calls listWriters once for all files of a batch; nil for a single file.
 	lastWriters func() (map[string]string, error)
 }
 
-// acquire creates the transfer, or finds the one that the same command created before, and starts
-// it. A download without a given id is found by its destination. Otherwise, if the transfer has
-// ended without a result, another one is created under the next id of the series ID, ID-2, ID-3…,
-// because ids are never reused.
+// acquire creates the transfer, or finds the transfer that the same command created before, and
+// starts it. A download without an explicit id is found by its destination. For other transfers
+// that have ended without a result, acquire creates a new transfer with the next id of the series
+// ID, ID-2, ID-3…, because ids are never reused.
 func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	// A canceled call may have started a transfer that would then not be paused.
 	ctx, cancel := withGrace(ctx, time.Second)
@@ -197,8 +200,9 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 	return 0, nil
 }
 
-// listUploads returns the number of the newest upload of each series, which saves a call for each file.
-// It returns nil if there are more uploads than most: separate calls are cheaper then.
+// listUploads returns the number of the newest upload of each series, which saves a call for each
+// file. It returns nil if the number of uploads exceeds the limit most, because separate calls are
+// then cheaper.
 func listUploads(s *session.Session, ctx context.Context, most int) (map[string]int, error) {
 	newest, n := map[string]int{}, 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
@@ -248,7 +252,7 @@ func mayResumeUpload(t *pb.Transfer) bool {
 	return !client.Terminal(t.GetStatus()) && t.GetStatus() != pb.Transfer_RUNNING
 }
 
-// runStep executes the next step. Over reports that the transfer is of no more use.
+// runStep executes the next step. The result over reports that the transfer is no longer usable.
 func (q *acquirer) runStep(ctx context.Context, t *pb.Transfer, same bool) (found acquired, over bool, err error) {
 	next := nextStep(t, same, q.start)
 	if next == stepRefuse && q.derivedID && q.s.Embedded() && t.GetStatus() == pb.Transfer_PAUSED && sourceChanged(t) {
@@ -297,7 +301,8 @@ func sourceChanged(t *pb.Transfer) bool {
 	return fileChanged(t.GetSource().GetUrl(), t.GetUpload().GetSourceTime(), t.GetProgress().GetBytesTotal())
 }
 
-// fileChanged reports whether a source file has another time or size; the size -1 is unknown.
+// fileChanged reports whether a source file has a different modification time or size. A size of -1
+// means unknown.
 func fileChanged(source string, modified *timestamppb.Timestamp, size int64) bool {
 	path, isFile := locator.FilePath(source)
 	if !isFile || modified == nil {
@@ -307,8 +312,9 @@ func fileChanged(source string, modified *timestamppb.Timestamp, size int64) boo
 	return err == nil && (!info.ModTime().Equal(modified.AsTime()) || size >= 0 && info.Size() != size)
 }
 
-// resultInPlace reports whether the result exists and has its size. With an embedded node a file
-// is looked up directly; all else is read at its last byte. For uploads, see uploadInPlace.
+// resultInPlace reports whether the result exists and has the right size. With an embedded node, a
+// file is checked directly. Any other result is checked by reading its last byte. For uploads, see
+// uploadInPlace.
 func resultInPlace(s *session.Session, ctx context.Context, t *pb.Transfer) (bool, error) {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		return true, nil

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// explain adds to the error of a transfer that has failed or was refused the URL or path that the
-// error concerns, and advice for this case. Errors that the command has made itself are returned unchanged.
+// explain annotates the error of a failed or refused transfer with the affected URL or path, and
+// with specific advice. Errors that the command itself created are returned unchanged.
 func (j *Job) explain(t *pb.Transfer, err error) error {
 	refusal, ok := errors.AsType[*client.Error](err)
 	if !ok || cli.StoppedWaiting(err) || errors.As(err, new(*failure.Error)) {
@@ -125,9 +125,9 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }
 
-// retryCommand returns the command that repeats a request which godwit does not repeat by itself.
-// Without a server the retry would end with its command, so the transfer is removed and created
-// again.
+// retryCommand returns the command that repeats a request that godwit does not retry automatically.
+// Without a server, a retry would stop when its command exits, so the transfer is removed and
+// created again.
 func (j *Job) retryCommand(id string) string {
 	if len(j.Target.Servers) > 0 {
 		return terminal.QuoteAll(j.command("retry", id))

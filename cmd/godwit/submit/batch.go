@@ -21,8 +21,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// chunkSize is how many transfers are created with one call, as many as it may have;
-// watchedChunkSize is the same where they share one stream afterwards.
+// chunkSize is how many transfers are created with one call, and is the API's maximum.
+// watchedChunkSize applies instead if the transfers share one watch stream afterwards.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
@@ -32,12 +32,12 @@ const (
 type outcome struct {
 	want *pb.Transfer
 	last *pb.Transfer
-	// done: it was completed before, and its result still exists.
+	// done reports that the transfer had already completed and its result still exists.
 	done bool
 	err  error
 	// resumedAt is how many bytes an earlier command has transferred.
 	resumedAt int64
-	// why says what it waits for, see [lastReason].
+	// why describes what the transfer waits for; see [lastReason].
 	why string
 }
 
@@ -76,7 +76,8 @@ type batch struct {
 	d    progress.Display
 	q    acquirer
 	wait bool
-	// maxListed bounds how many earlier transfers are listed; listed says that it was tried.
+	// maxListed bounds how many earlier transfers are listed. listed reports that the listing was
+	// attempted.
 	maxListed int
 	listed    bool
 }
@@ -87,7 +88,7 @@ func (b *batch) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// revise runs the failed transfers again whose requests change, one at a time.
+// revise reruns, one at a time, each failed transfer whose request is modified by change.
 func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
 	b.listed, b.q.last = true, nil // the list is out of date
 	for i, o := range all {
@@ -120,7 +121,7 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	b.createNew(ctx, chunk)
 	left := slices.DeleteFunc(slices.Clone(chunk), func(o *outcome) bool { return o.last != nil })
 	if len(left) > 0 && !b.listed {
-		// An error occurs again with the first transfer.
+		// Errors are ignored, because they recur with the first transfer.
 		if left[0].want.GetDirection() == pb.Transfer_UPLOAD {
 			b.q.lastWriters = sync.OnceValues(func() (map[string]string, error) { return b.q.listWriters(ctx, time.Time{}) })
 			b.q.lastUploads, _ = listUploads(b.s, ctx, b.maxListed)
@@ -144,8 +145,8 @@ func (b *batch) submit(ctx context.Context, chunk []*outcome) {
 	_ = g.Wait() // the functions return no errors
 }
 
-// createNew creates the downloads with new destinations in one call. All others, such as those that
-// an interrupted command has paused, are left to acquire, one by one.
+// createNew creates the downloads with new destinations in one call. acquire handles the other
+// transfers one by one, for example transfers that an interrupted command has paused.
 func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 	if b.q.onlyNewer || b.q.continueFile {
 		return
@@ -160,7 +161,7 @@ func (b *batch) createNew(ctx context.Context, chunk []*outcome) {
 			asked = append(asked, o)
 		}
 	}
-	// A server that fails, or does not know the call, is asked for each.
+	// If the call fails or the server does not support it, each transfer is created separately.
 	results, _ := b.s.CreateMany(ctx, req)
 	for i, r := range results {
 		if t := r.GetTransfer(); t != nil && !client.Terminal(t.GetStatus()) && (session.Unattended(t) || liveStep(t, b.q.start) == stepFollow) {

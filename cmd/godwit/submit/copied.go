@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// sentCurrentVersion reports whether a completed upload has sent the version that its source in S3
-// or on a server has now. It is true for any other source, and for an object that is gone.
+// sentCurrentVersion reports whether a completed upload has sent the current version of its source
+// in S3 or on a server. It reports true for any other source, and for an object that is gone.
 func sentCurrentVersion(ctx context.Context, s *session.Session, done, want *pb.Transfer) (bool, error) {
 	scheme, upload := locator.SchemeOf(want.GetSource().GetUrl()), done.GetUpload()
 	switch {

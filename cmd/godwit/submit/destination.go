@@ -20,9 +20,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// acquireDownload continues the last download to the same destination, even if its options differ:
-// a signed URL was renewed, a token replaced, a host corrected. If there is nothing to continue it
-// creates another one.
+// acquireDownload resumes the last download to the same destination even if its options differ, for
+// example because a signed URL was renewed, a token replaced or a host corrected. If there is
+// nothing to resume, it creates a new download.
 func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acquired, error) {
 	last, err := q.lastDownloadTo(ctx, want.GetDestination())
 	if err != nil {
@@ -46,8 +46,8 @@ func (q *acquirer) acquireDownload(ctx context.Context, want *pb.Transfer) (acqu
 	return found, nil
 }
 
-// lastDownloadTo returns the download that writes to a destination, else the last one that did, or
-// nil.
+// lastDownloadTo returns the download that is writing to a destination, or else the last download
+// that wrote to it, or nil.
 func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Transfer, error) {
 	destination := destinationKey(to)
 	if t := q.last[destination]; t.GetStatus() == pb.Transfer_COMPLETED && locator.SchemeOf(destination).IsLocal() {
@@ -63,7 +63,8 @@ func (q *acquirer) lastDownloadTo(ctx context.Context, to *pb.Endpoint) (*pb.Tra
 	return found[destination], nil
 }
 
-// destinationKey tells apart objects with the same URL at different S3 servers.
+// destinationKey returns a key that distinguishes objects with the same URL on different S3
+// servers.
 func destinationKey(to *pb.Endpoint) string { return translate.ToAccount(to).S3.Qualify(to.GetUrl()) }
 
 // lastDownloads maps a destination to the download that lastDownloadTo returns for it.
@@ -77,8 +78,8 @@ func (d lastDownloads) add(t *pb.Transfer) {
 	}
 }
 
-// listDownloads lists all downloads, which saves a call for each destination. It returns nil if
-// there are more than most: separate calls are cheaper then.
+// listDownloads lists all downloads, which saves a call for each destination. It returns nil if the
+// number of downloads exceeds the limit most, because separate calls are then cheaper.
 func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownloads, error) {
 	found, n := lastDownloads{}, 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_DOWNLOAD, PageSize: int32(min(most+1, session.PageSize))}) {
@@ -93,8 +94,8 @@ func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownl
 	return found, nil
 }
 
-// useExisting decides what is left to do after the last download to the destination, which may be
-// nil, and does it. Over reports that a new transfer is needed.
+// useExisting does any work that remains after last, the last download to the destination, which
+// may be nil. The result over reports that a new transfer is needed.
 func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
@@ -112,8 +113,8 @@ func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (fo
 	return q.continueLast(ctx, last, want)
 }
 
-// continueLast continues an unfinished download to the same destination. Over reports that it is of
-// no more use.
+// continueLast resumes an unfinished download to the same destination. The result over reports that
+// the download is no longer usable.
 func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	if want.GetContinueFrom() == nil {
 		want.ContinueFrom = last.GetContinueFrom()
@@ -142,9 +143,9 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	return found, over, err
 }
 
-// create makes a transfer under the next free id of its series. Last is the last transfer with the same
-// destination, or nil. A transfer that has ended but is newer than last was just created: the node has
-// found the result of a transfer whose record has expired.
+// create creates a transfer with the next free id of its series. The argument last is the last
+// transfer with the same destination, or nil. An ended transfer that is newer than last was just
+// created, because the node found the result of a transfer whose record had expired.
 func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	want = proto.CloneOf(want)
 	base := want.GetId()
@@ -191,8 +192,8 @@ func checkDestinationFree(s *session.Session, want *pb.Transfer) error {
 	return &failure.Error{Code: string(errcode.DestExists), Message: address.Printable(path) + " exists"}
 }
 
-// continueExistingFile lets a new download continue the file that another program has left at its
-// destination: with --continue, or if a checksum will verify the result.
+// continueExistingFile lets a new download resume from the file that another program has left at
+// the destination, if --continue is set or a checksum will verify the result.
 func (q *acquirer) continueExistingFile(ctx context.Context, want *pb.Transfer) {
 	path := localFile(q.s, want)
 	if path == "" || want.GetContinueFrom() != nil || want.GetMethod() != "" || want.GetIfExists() == pb.ExistsPolicy_SKIP {

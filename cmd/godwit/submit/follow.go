@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// followOne shows a transfer until it has ended, and returns its last state. The error is that of
-// the watching, not of the transfer.
+// followOne shows a transfer until it has ended, and returns its last state. The error comes from
+// the watch, not from the transfer.
 func followOne(ctx context.Context, s *session.Session, found acquired, d progress.Display) (*pb.Transfer, error) {
 	t, restarts, why := found.t, found.restarts, ""
 	d.Show(t)
@@ -46,7 +46,7 @@ func followOne(ctx context.Context, s *session.Session, found acquired, d progre
 	return t, nil
 }
 
-// lastReason returns why a transfer waits or has waited, "" once it has moved on since.
+// lastReason returns why a transfer is waiting or last waited, or "" if it has made progress since.
 func lastReason(before string, old, t *pb.Transfer) string {
 	if why := progress.Reason(t); why != "" || progress.Position(t) > progress.Position(old) {
 		return why
@@ -54,7 +54,7 @@ func lastReason(before string, old, t *pb.Transfer) string {
 	return before
 }
 
-// withReason adds to the error of a command that waited too long what its transfer waits for.
+// withReason adds the reason why a transfer is waiting to the error of a command that timed out.
 func withReason(err error, t *pb.Transfer, why string) error {
 	if why == "" || !errors.Is(err, cli.ErrTimedOut) {
 		return err

@@ -7,7 +7,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// A command says how a transfer that does not go on by itself is resumed.
+// A command explains how to resume a transfer that does not resume automatically.
 func TestRepairAdvice(t *testing.T) {
 	for reason, want := range map[pb.Transfer_PauseReason]string{
 		pb.Transfer_APPLICATION:       "To resume: godwit transfer resume a",

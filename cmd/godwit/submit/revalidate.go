@@ -26,7 +26,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// revalidate decides what is left to do after a completed download to the same destination.
+// revalidate determines the work that remains after a completed download to the same destination.
 func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	if overwrites(want) {
 		return q.findResult(ctx, last, want)
@@ -38,7 +38,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	if err := verifyChecksums(ctx, q.s, last, want); err != nil {
 		return acquired{}, false, err
 	}
-	// The id follows from both ends.
+	// The id is derived from the source and the destination.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
 	if sameURL && !locator.SchemeOf(want.GetSource().GetUrl()).IsStore() {
 		return acquired{t: last, done: true}, false, nil
@@ -50,8 +50,9 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 
 func overwrites(t *pb.Transfer) bool { return t.GetIfExists() == pb.ExistsPolicy_OVERWRITE }
 
-// findResult asks the node whether the destination holds what the source has now. Last is the last
-// transfer to the destination, or nil. Over reports that the content must be downloaded.
+// findResult asks the node whether the destination holds the current content of the source. The
+// argument last is the last transfer to the destination, or nil. The result over reports that the
+// content must be downloaded.
 func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	next := proto.CloneOf(want) // an adopted file is recorded under the next id of the series
 	if n := numberInSeries(last.GetId(), want.GetId()); n > 0 && q.derivedID {
@@ -59,7 +60,7 @@ func (q *acquirer) findResult(ctx context.Context, last, want *pb.Transfer) (fou
 	}
 	var t *pb.Transfer
 	if q.onlyNewer && q.s.Embedded() {
-		// A source that is down for a moment must not cost a download.
+		// A brief outage of the source must not cause a new download.
 		if t, err = q.findResultWithRetries(ctx, next); err != nil {
 			return acquired{}, false, fmt.Errorf("ask whether the source has changed: %w", err)
 		}
@@ -78,8 +79,8 @@ func localFile(s *session.Session, t *pb.Transfer) string {
 	return path
 }
 
-// throughAbsoluteLink returns a download to the file that its destination links to, if the link is
-// absolute: the node does not follow such links.
+// throughAbsoluteLink redirects a download to the target of its destination if the destination is
+// an absolute symbolic link, because the node does not follow such links.
 func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	link := localFile(s, t)
 	if target, err := os.Readlink(link); err != nil || !filepath.IsAbs(target) {
@@ -94,7 +95,8 @@ func throughAbsoluteLink(s *session.Session, t *pb.Transfer) *pb.Transfer {
 	return t
 }
 
-// addDigest computes the wanted digest of a result that was there already, if its transfer has not.
+// addDigest computes the requested digest of an existing result, if the result's transfer did not
+// compute it.
 func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer) error {
 	if want.GetDigest() == "" || found.GetChecksums().GetSha256() != "" {
 		return nil
@@ -110,7 +112,8 @@ func addDigest(ctx context.Context, s *session.Session, found, want *pb.Transfer
 	return nil
 }
 
-// digestOf reads the result of a transfer: the file at path or, if that is "", what the server has.
+// digestOf computes the digest of a transfer's result. It reads the file at path or, if path is "",
+// the result on the server.
 func digestOf(ctx context.Context, s *session.Session, t *pb.Transfer, path, algorithm string) (digits string, err error) {
 	d := content.NewDigester(algorithm)
 	if path == "" {

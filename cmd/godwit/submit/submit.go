@@ -1,5 +1,5 @@
-// Package submit creates transfers and waits for them. The same command, run again, continues the
-// transfer that it created before, or finds that nothing is left to do.
+// Package submit creates transfers and waits for them. A repeated command resumes the transfer that
+// it created before, or finds that nothing is left to do.
 package submit
 
 import (
@@ -26,17 +26,18 @@ type Job struct {
 	App    *cli.App
 	Target session.Target
 	Quiet  cli.Verbosity
-	// CustomID: the user chose the id. FromStdin: the source is standard input, so that the same
-	// command cannot continue the transfer.
+	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
+	// input, so a repeated command cannot resume the transfer.
 	CustomID, FromStdin bool
 	// OnlyNewer: an existing file is kept if it is current, even without a record of its download.
 	OnlyNewer bool
-	// ContinueFile: an existing file at the destination, left by another program, is continued.
+	// ContinueFile makes a download resume from a file that another program has left at the
+	// destination.
 	ContinueFile bool
 	// InOrder: each of many transfers starts when the one before it has ended.
 	InOrder bool
-	// Revise, if not nil, is called for each of many transfers that has failed, when all have ended. If
-	// it has changed the request and returns true, the transfer runs once more.
+	// Revise, if not nil, is called for each failed transfer of a batch after all transfers have
+	// ended. If Revise changes the request and returns true, the transfer runs once more.
 	Revise func(want *pb.Transfer, failed *pb.Error) bool
 	// Hint, if not nil, returns a hint about a completed transfer, or "". Only the first is printed.
 	Hint func(*pb.Transfer) string

@@ -93,7 +93,8 @@ func TestPrintAnswerHint(t *testing.T) {
 	}
 }
 
-// TestAcquireUploads goes on after the newest upload of the same file, however many there were.
+// TestAcquireUploads checks that the series continues after the newest upload of the same file,
+// however many uploads there were.
 func TestAcquireUploads(t *testing.T) {
 	over := func(id string) *pb.Transfer { return &pb.Transfer{Id: id, Status: pb.Transfer_CANCELED} }
 	for name, c := range map[string]struct {

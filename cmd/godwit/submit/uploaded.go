@@ -17,8 +17,9 @@ import (
 // clockTolerance is how far the clock of a file server may be from that of the node.
 const clockTolerance = 2 * time.Second
 
-// uploadInPlace reports whether a file server still has the result of a completed upload. It is true
-// for any other transfer: a web server need not serve what it has accepted.
+// uploadInPlace reports whether a file server still has the result of a completed upload. It
+// reports true for any other transfer, because a web server need not serve the uploads that it has
+// accepted.
 func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (bool, error) {
 	to := want.GetDestination()
 	if done.GetDirection() != pb.Transfer_UPLOAD || !locator.SchemeOf(to.GetUrl()).ServesFiles() {
@@ -28,7 +29,7 @@ func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (
 		Source:  &pb.Endpoint{Url: uploadedURL(done), Remote: to.GetRemote()},
 		Headers: slices.Concat(want.GetHeaders(), to.GetHeaders()), Network: cmp.Or(to.GetNetwork(), want.GetNetwork()),
 	}
-	// With a date to compare, the node describes the file without opening it.
+	// Given a date to compare, the node describes the file without opening it.
 	there, err := q.s.InspectSource(ctx, file, &pb.InspectSourceRequest{LastModified: done.GetCreateTime().AsTime().Format(http.TimeFormat)})
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeInterrupted, code == client.CodeAuth,
@@ -46,8 +47,8 @@ func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (
 }
 
 // matchesUpload reports whether a file has the size of an upload and the modification time of its
-// source. Some servers set the time of the upload instead. That is weaker evidence, and counts only
-// if the file may not be overwritten.
+// source. Some servers set the time of the upload instead. That time is weaker evidence, and is
+// accepted only if the file may not be overwritten.
 func matchesUpload(there *pb.InspectSourceResponse, done *pb.Transfer) bool {
 	modified, err := time.Parse(http.TimeFormat, there.GetLastModified())
 	if err != nil || there.Size == nil || there.GetSize() != done.GetProgress().GetBytesDone() {

@@ -50,7 +50,8 @@ func verifySize(s *session.Session, t, want *pb.Transfer) error {
 }
 
 // verifyChecksums returns an error unless the result of a completed download has all declared
-// checksums. A file of this machine is read; anything else only if the transfer has not checked it.
+// checksums. A local file is always read. Any other result is read only if the transfer has not
+// verified it.
 func verifyChecksums(ctx context.Context, s *session.Session, t, want *pb.Transfer) (err error) {
 	if t.GetDirection() == pb.Transfer_UPLOAD {
 		return nil

@@ -47,7 +47,8 @@ func Commands(a *cli.App) []*cobra.Command {
 	}
 }
 
-// following makes a command that calls start and follows the run. With works, start lets a run proceed.
+// following returns a command that calls start and follows the run. The argument works reports that
+// start makes the run proceed.
 func following(a *cli.App, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	j := &submit.Job{App: a}
 	j.AddWaiting(cmd)

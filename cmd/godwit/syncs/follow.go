@@ -48,7 +48,7 @@ func Run(ctx context.Context, j *submit.Job, s *session.Session, want *pb.Sync) 
 type follower struct {
 	*submit.Job
 	s *session.Session
-	// works: without a server, the run proceeds because of this command.
+	// works reports that, without a server, this command keeps the run going.
 	works bool
 	// again is the command that resumes the run; "" for sync resume.
 	again string
@@ -223,7 +223,7 @@ func runError(m *pb.Sync) error {
 	return e
 }
 
-// problems says what keeps a run from being complete.
+// problems describes why a run is not complete.
 func problems(m *pb.Sync) string {
 	var failed, unlisted, kept string
 	if n := int(m.GetCounts().GetFailed()); n > 0 {

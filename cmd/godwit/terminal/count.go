@@ -14,7 +14,7 @@ func Counted(n int, one, several string) string {
 	return fmt.Sprintf("%d %s", n, several)
 }
 
-// CountedIf is a number with a word, such as "2 failed", or "" for none.
+// CountedIf returns a number with a word, such as "2 failed", or "" if n is 0.
 func CountedIf(n int, word string) string {
 	if n == 0 {
 		return ""
@@ -22,7 +22,7 @@ func CountedIf(n int, word string) string {
 	return fmt.Sprintf("%d %s", n, word)
 }
 
-// List joins texts with commas and leaves out empty ones.
+// List joins the non-empty texts with commas.
 func List(texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), ", ")
 }

@@ -6,8 +6,7 @@ import (
 	"unicode"
 )
 
-// Printable makes text that came from elsewhere harmless on a terminal: control
-// and direction characters are escaped.
+// Printable makes untrusted text safe for a terminal by escaping control and direction characters.
 func Printable(s string) string {
 	if strings.IndexFunc(s, hidden) < 0 {
 		return s

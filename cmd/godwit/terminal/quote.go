@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// SameCommand returns the command that continues an interrupted get or put: the same one, quoted
-// for a shell, unless it may contain a secret.
+// SameCommand returns the command that resumes an interrupted get or put. That is the original
+// command, quoted for a shell, unless it may contain a secret.
 func SameCommand(args []string) string {
 	if slices.ContainsFunc(args, mayBeSecret) {
 		return "run the same command again"
@@ -49,8 +49,8 @@ func flagValue(arg string) string {
 // secretInURL matches a URL with a password or a query, also if its scheme is missing.
 var secretInURL = regexp.MustCompile(`^[^/]*://([^/@]*:.*@|.*\?)|^[^/@\s]*:[^/]*@|^[^/\s]+/.*\?.*=`)
 
-// MaskArguments removes passwords and queries from the arguments that a message repeats. A mistake
-// can put a URL anywhere: in the place of a command, a file or a number.
+// MaskArguments removes passwords and queries from the arguments that a message repeats. A user may
+// mistakenly put a URL anywhere, even in place of a command, a file or a number.
 func MaskArguments(message string, args []string) string {
 	for _, arg := range args {
 		value := flagValue(arg)
@@ -66,7 +66,7 @@ func MaskArguments(message string, args []string) string {
 	return message
 }
 
-// QuoteAll writes arguments so that a POSIX shell reads the same ones.
+// QuoteAll quotes arguments so that a POSIX shell parses them back unchanged.
 func QuoteAll(args []string) string {
 	quoted := make([]string, len(args))
 	for i, arg := range args {
@@ -75,7 +75,7 @@ func QuoteAll(args []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// Quote makes one word of a POSIX shell.
+// Quote quotes an argument as one word for a POSIX shell.
 func Quote(arg string) string {
 	if arg != "" && strings.IndexFunc(arg, needsQuotes) < 0 {
 		return arg

@@ -10,12 +10,12 @@ import (
 // Table aligns columns. The last one is not padded.
 type Table struct {
 	rows [][]string
-	// Colors are for the words of one column.
+	// Column is the column whose words are coloured with Colors.
 	Column int
 	Colors Palette
 }
 
-// Palette gives words their colours, "" all others.
+// Palette maps words to their colours. The key "" applies to all other words.
 type Palette map[string]func(string) string
 
 // Paint colours a cell after it was padded.
@@ -29,7 +29,7 @@ func (p Palette) Paint(text string) string {
 	return text
 }
 
-// Add makes each cell harmless before it is measured.
+// Add adds a row. Each cell is made printable before it is measured.
 func (t *Table) Add(cells ...string) {
 	for i, c := range cells {
 		cells[i] = Printable(c)
@@ -72,8 +72,8 @@ func (t *Table) widths() []int {
 // Red colours a text (ECMA-48, select graphic rendition), as Green and Yellow do.
 func Red(s string) string { return "\x1b[31m" + s + "\x1b[0m" }
 
-// Green is as Red.
+// Green colours a text green.
 func Green(s string) string { return "\x1b[32m" + s + "\x1b[0m" }
 
-// Yellow is as Red.
+// Yellow colours a text yellow.
 func Yellow(s string) string { return "\x1b[33m" + s + "\x1b[0m" }

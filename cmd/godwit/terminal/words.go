@@ -19,7 +19,7 @@ func Stamp(at *timestamppb.Timestamp) string {
 	return at.AsTime().Format(time.RFC3339)
 }
 
-// Age is how long ago, or "" when not set.
+// Age returns the time since at, or "" if at is not set.
 func Age(at *timestamppb.Timestamp, now time.Time) string {
 	if at == nil {
 		return ""
@@ -27,7 +27,7 @@ func Age(at *timestamppb.Timestamp, now time.Time) string {
 	return ShortDuration(max(now.Sub(at.AsTime()), 0))
 }
 
-// Labels are in the order of their keys.
+// Labels formats labels in the order of their keys.
 func Labels(labels map[string]string) string {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
@@ -44,13 +44,12 @@ func OrDash(s string) string {
 	return s
 }
 
-// Lowered returns the value of an enumeration as output and flags have it.
+// Lowered returns an enum value as it is spelled in output and flags.
 func Lowered(v any) string {
 	return strings.ToLower(strings.ReplaceAll(fmt.Sprint(v), "_", "-"))
 }
 
-// Properties describes something in full, one line a property; empty ones are
-// left out.
+// Properties writes one property per line, and omits empty properties.
 func Properties(w io.Writer, rows [][2]string) {
 	tb := &Table{}
 	for _, row := range rows {

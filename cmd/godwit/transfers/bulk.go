@@ -29,7 +29,8 @@ func (c *selectionFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "list the selected transfers, and change nothing")
 }
 
-// request returns the request for selected transfers, nil if they are named.
+// request returns the request for the transfers that the filters select, or nil if the transfers
+// are named.
 func (c *selectionFlags) request(action pb.BulkTransfersRequest_Action, ids []string) (*pb.BulkTransfersRequest, error) {
 	filter, err := c.filters.request()
 	if err != nil {

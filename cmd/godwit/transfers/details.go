@@ -22,7 +22,7 @@ func accountText(end *pb.Endpoint) string {
 	return end.GetS3().GetEndpoint()
 }
 
-// details describes a transfer in full, one line a property.
+// details describes a transfer in full, one property per line.
 func details(w io.Writer, t *pb.Transfer, now time.Time) {
 	terminal.Properties(w, [][2]string{
 		{"id", t.GetId()},
@@ -101,7 +101,7 @@ func answerText(t *pb.Transfer) string {
 	return fmt.Sprintf("%d from %s, %s", r.GetStatusCode(), r.GetActualUrl(), resumable)
 }
 
-// sourceText is where the bytes come from; a form names its parts.
+// sourceText describes the source of a transfer. For a form it names the parts.
 func sourceText(t *pb.Transfer) string {
 	parts := t.GetUpload().GetForm().GetParts()
 	if len(parts) == 0 {
@@ -130,7 +130,7 @@ func protocolText(u *pb.Upload) string {
 	}
 }
 
-// answerBody is how much of the answer to an upload there is to read.
+// answerBody describes how much of the response to an upload is available to read.
 func answerBody(t *pb.Transfer) string {
 	r := t.GetResponse()
 	if r.GetBodyBytes() == 0 {

@@ -54,7 +54,7 @@ func newTransferLs(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// first ends a list after so many, unless that is 0.
+// first returns at most limit entries of a list; 0 means no limit.
 func first(limit int, list iter.Seq2[*pb.Transfer, error]) iter.Seq2[*pb.Transfer, error] {
 	return func(yield func(*pb.Transfer, error) bool) {
 		left := limit

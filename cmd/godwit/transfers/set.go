@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/locator"
 )
 
-// setFlags are what may be changed.
+// setFlags are the settings that can be changed.
 type setFlags struct {
 	url            string
 	headers        []string
@@ -25,7 +25,7 @@ type setFlags struct {
 	limitRate      option.Rate
 	start          option.StartTime
 	whileAttached  bool
-	// group is left when it is given and empty.
+	// group, if given and empty, removes the transfer from its group.
 	group, completionGroup string
 	etag                   string
 }

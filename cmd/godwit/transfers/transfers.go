@@ -59,8 +59,8 @@ type verb struct {
 	name, short string
 	action      pb.BulkTransfersRequest_Action
 	do          func(*session.Session, context.Context, string) (*pb.Transfer, error)
-	// runs is the status of transfers that the verb makes run. Without a server they run in this
-	// process, unless another one runs the node of the data folder.
+	// runs is the status of the transfers that the verb starts. Without a server they run in this
+	// process, unless another process runs the node of the data folder.
 	runs string
 }
 
@@ -134,8 +134,8 @@ func (w *watchCommand) finish(ctx context.Context, s *session.Session, ids []str
 	return err
 }
 
-// each does something to every transfer named, whatever happens to the others,
-// and prints them as they are then. It fails with the first failure.
+// each calls do for every named transfer, even after a failure, and prints the resulting states. It
+// returns the first error.
 func each(a *cli.App, ids []string, do func(id string) (*pb.Transfer, error)) error {
 	list := &pb.ListTransfersResponse{}
 	var first error
@@ -156,7 +156,7 @@ func each(a *cli.App, ids []string, do func(id string) (*pb.Transfer, error)) er
 	return first
 }
 
-// printEach prints one transfer as itself, several as a list.
+// printEach prints a single transfer on its own, and several transfers as a list.
 func printEach(a *cli.App, list *pb.ListTransfersResponse, asked int) error {
 	brief := func(w io.Writer) {
 		for _, t := range list.GetTransfers() {

@@ -68,7 +68,7 @@ func (w *watchCommand) run(ctx context.Context, s *session.Session, ids []string
 	return resultError(last)
 }
 
-// ids are those named, or all that are under way.
+// ids returns the named ids, or else the ids of all transfers in progress.
 func (w *watchCommand) ids(ctx context.Context, s *session.Session, named []string) ([]string, error) {
 	if len(named) > 0 {
 		return named, nil
@@ -117,14 +117,14 @@ func (w *watchCommand) follow(ctx context.Context, s *session.Session, ids []str
 	return last, nil
 }
 
-// unattended reports whether no command works on a transfer, this one included.
+// unattended reports whether no command, including this command, works on a transfer.
 func (w *watchCommand) unattended(s *session.Session, t *pb.Transfer) bool {
 	paused := slices.Contains(t.GetPauseReasons(), pb.Transfer_APPLICATION)
 	return session.Unattended(t) || paused && !w.resume && s.Embedded()
 }
 
-// checkUnattended returns an error if no command works on any transfer that has not ended, so that
-// waiting would be in vain.
+// checkUnattended returns an error if no command works on any unfinished transfer, because waiting
+// would then be pointless.
 func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.Transfer) error {
 	var ids []string
 	for id, t := range last {
@@ -143,8 +143,8 @@ func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.T
 	}
 }
 
-// display shows progress on standard error. With other formats, standard output has all states,
-// and only notes are shown.
+// display returns the progress display for standard error. With JSON or YAML output, standard
+// output gets all states and the display shows only notes.
 func (w *watchCommand) display(expected int) progress.Display {
 	if w.a.Format != cli.Table {
 		return &progress.Silent{Notes: w.a.Stderr, Errors: w.a.Stderr}
@@ -152,8 +152,8 @@ func (w *watchCommand) display(expected int) progress.Display {
 	return w.a.NewDisplay(w.quiet, expected)
 }
 
-// printResult prints the result of a single completed transfer, which displays leave to the
-// command. A failure is the command's error.
+// printResult prints the result of a single completed transfer, which the displays do not print. A
+// failure is reported as the command's error instead.
 func (w *watchCommand) printResult(last map[string]*pb.Transfer) {
 	if w.a.Format != cli.Table || w.quiet.Quiet || len(last) != 1 {
 		return

@@ -1,3 +1,3 @@
-// Package answers says what the status and the headers of an HTTP answer mean: whether it
-// leads elsewhere, when to ask again, and what of it anybody may see.
+// Package answers interprets the status and the headers of an HTTP response: whether it redirects,
+// when to retry, and which parts are safe to display.
 package answers

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// RetryAfter is how long a Retry-After value asks to wait: seconds or a date,
-// limited to most, 0 when it says nothing understood. A date is counted from the
-// server's own date, if it sent one, so that its clock does not matter. Without
-// Retry-After, the exhausted quotas of a RateLimit header count.
+// RetryAfter returns the delay that a Retry-After header requests, in seconds or as a date, limited
+// to most. It returns 0 for an invalid value. A date is relative to the server's Date header, if
+// present, so that clock skew does not matter. Without Retry-After, the exhausted quotas of a
+// RateLimit header apply.
 func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
 	v := strings.TrimSpace(h.Get("Retry-After"))
 	if v == "" {

@@ -14,8 +14,8 @@ import (
 // maxShownValue is how much of a header value is shown, in bytes.
 const maxShownValue = 1 << 10
 
-// shownHeaders are those that cannot hold a secret, in the order of showing.
-// Cookies, challenges, Location and everything unknown stay out.
+// shownHeaders returns the headers that cannot hold a secret, in display order. Cookies,
+// challenges, Location and unknown headers are omitted.
 func shownHeaders() []string {
 	return []string{
 		"Accept-Ranges", "Age", "Cache-Control", "Content-Digest", "Content-Disposition", "Content-Language",
@@ -24,10 +24,10 @@ func shownHeaders() []string {
 	}
 }
 
-// ChecksumPrefix is that of the object store's checksum headers.
+// ChecksumPrefix is the prefix of the object store's checksum headers.
 const ChecksumPrefix = "X-Amz-Checksum-"
 
-// Shown is the part of an answer that anybody may see.
+// Shown returns the part of a response that is safe to display.
 func Shown(u *url.URL, status int, h http.Header) remote.Response {
 	r := remote.Response{ActualURL: locator.RedactURL(u.String()), StatusCode: status}
 	names := shownHeaders()

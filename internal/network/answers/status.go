@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// IsRedirect tells that a status asks for another URL (RFC 9110, section 15.4).
+// IsRedirect reports whether a status redirects to another URL (RFC 9110, section 15.4).
 func IsRedirect(status int) bool {
 	switch status {
 	case http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther,
@@ -21,7 +21,7 @@ func IsRedirect(status int) bool {
 	return false
 }
 
-// Temporary tells the refusals that may be over soon.
+// Temporary reports whether an error status may be temporary.
 func Temporary(status int) bool {
 	switch status {
 	case http.StatusAccepted, http.StatusRequestTimeout, http.StatusMisdirectedRequest, http.StatusTooEarly, http.StatusTooManyRequests:
@@ -32,7 +32,7 @@ func Temporary(status int) bool {
 	return status/100 == 5
 }
 
-// maxRetryAfter is the longest time that a server may ask to wait.
+// maxRetryAfter is the longest delay that a server may request.
 const maxRetryAfter = time.Hour
 
 // Refusal is the error of a status that delivers no content.
@@ -50,13 +50,13 @@ func Refusal(status int, h http.Header, now time.Time) *errcode.Error {
 	return e
 }
 
-// StatusText says which status an answer has.
+// StatusText describes the status of a response.
 func StatusText(status int) string {
 	return strings.TrimSpace(fmt.Sprintf("the server answered %d %s", status, http.StatusText(status)))
 }
 
-// Number parses a non-negative decimal number without a sign. The greatest one
-// is kept out, so that one more can always be added.
+// Number parses a non-negative decimal number without a sign. It rejects the maximum int64, so that
+// adding 1 never overflows.
 func Number(s string) (int64, bool) {
 	if s == "" || strings.Trim(s, "0123456789") != "" {
 		return 0, false

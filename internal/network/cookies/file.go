@@ -16,10 +16,10 @@ import (
 // httpOnlyPrefix marks a line that would otherwise be a comment.
 const httpOnlyPrefix = "#HttpOnly_"
 
-// Load adds the cookies of a file in the format of Netscape: one cookie a line, with domain, whether
-// subdomains get it, path, whether it needs TLS, expiry, name and value, separated by tabs. A line may
-// also be a Set-Cookie header that has a domain. Load returns the number of cookies, including expired
-// ones, and the numbers of the lines that it has skipped as invalid.
+// Load adds the cookies of a file in Netscape format. Each line has one cookie with tab-separated
+// fields: domain, subdomain flag, path, TLS flag, expiry, name and value. A line may also be a
+// Set-Cookie header that has a domain. Load returns the number of cookies, including expired ones,
+// and the numbers of the invalid lines that it skipped.
 func (j *Jar) Load(file string) (count int, invalid []int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -55,9 +55,9 @@ type Jar struct {
 	borrowed bool
 }
 
-// ForChain returns the jar for one request and its redirects. Unless j is shared, that is a copy: a
-// server may keep the choice of a file in a session, which simultaneous downloads must not share. A jar
-// that is not shared must not change after the first call. J may be nil.
+// ForChain returns the jar for one request and its redirects. Unless j is shared, the result is a
+// copy, because a server may store the selected file in a session, which concurrent downloads must
+// not share. A jar that is not shared must not change after the first call. j may be nil.
 func (j *Jar) ForChain() *Jar {
 	switch {
 	case j == nil:
@@ -68,7 +68,7 @@ func (j *Jar) ForChain() *Jar {
 	return &Jar{Stored: j.Stored, byDomain: j.byDomain, loaded: j.loaded, borrowed: true}
 }
 
-// Store takes the values of Set-Cookie from a response for u.
+// Store stores the Set-Cookie values of a response for u.
 func (j *Jar) Store(u *url.URL, setCookie []string) {
 	if len(setCookie) == 0 {
 		return
@@ -118,8 +118,8 @@ func (j *Jar) put(c cookie, perDomain, domains int) {
 	j.byDomain[c.domain] = append(all, c)
 }
 
-// Header returns the Cookie header for a request, or "". Given is the header that the request has so
-// far. Its cookies are kept, except those from the jar's file, which the jar selects anew.
+// Header returns the Cookie header for a request, or "". given is the request's existing header.
+// Its cookies are kept, except those from the jar's file, which the jar selects again.
 func (j *Jar) Header(u *url.URL, given string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -43,8 +43,8 @@ func cutToken(s string) (token, rest string) {
 	return s[:len(s)-len(rest)], rest
 }
 
-// cutValue cuts a quoted string, or the text up to a comma or a space: servers leave the quotes off
-// Base64.
+// cutValue cuts a quoted string, or the text up to a comma or a space, because servers omit the
+// quotes around Base64.
 func cutValue(s string) (value, rest string) {
 	if !strings.HasPrefix(s, `"`) {
 		end := strings.IndexAny(s, ", \t")
@@ -66,8 +66,8 @@ func cutValue(s string) (value, rest string) {
 	return string(out), ""
 }
 
-// Unsupported names what a server asks for if godwit can use none of its challenges, such as "NTLM".
-// Otherwise it returns "". The result quotes nothing of the server.
+// Unsupported returns the scheme that a server requires, such as "NTLM", if godwit can use none of
+// its challenges. Otherwise it returns "". The result contains no text from the server.
 func Unsupported(values []string) string {
 	what := ""
 	for _, c := range parseChallenges(values) {

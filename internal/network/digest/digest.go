@@ -57,7 +57,7 @@ type Login struct {
 	// nonce is nil for Basic.
 	nonce   *nonce
 	repeats int
-	// answered: a nonce from a response to this very request was used.
+	// answered is set if a nonce from a response to this same request was used.
 	answered bool
 }
 
@@ -72,8 +72,8 @@ func (l *Login) Credentials(cache *Cache, r Request) string {
 	return l.nonce.respond(r, rand.Text())
 }
 
-// Refused takes the values of WWW-Authenticate or Proxy-Authenticate from a refusal, and reports
-// whether another attempt may succeed. A wrong password is not tried again.
+// Refused processes the WWW-Authenticate or Proxy-Authenticate values of a refusal, and reports
+// whether another attempt may succeed. A wrong password is not retried.
 func (l *Login) Refused(values []string) (repeat bool) {
 	if l.cache == nil || l.repeats == maxRepeats {
 		return false

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// addressClass says what is special about an address; "" means that it is an
-// ordinary public one.
+// addressClass is the class of a special-purpose address, or "" for an ordinary public address.
 type addressClass string
 
 const (
@@ -26,9 +25,8 @@ type classified struct {
 	class  addressClass
 }
 
-// specialBlocks are those of the IANA special-purpose address registries (RFC
-// 6890 and its updates) and of the providers' metadata services. The first match
-// counts.
+// specialBlocks are the blocks of the IANA special-purpose address registries (RFC 6890 and its
+// updates) and of the cloud providers' metadata services. The first match takes precedence.
 var specialBlocks = blocks(`
 169.254.169.254/32 metadata   AWS, Google, Azure, and most others
 169.254.170.2/32   metadata   AWS container credentials
@@ -81,8 +79,8 @@ func blocks(table string) []classified {
 	return all
 }
 
-// classify says what is special about a. It judges the IPv4 address inside of an
-// IPv6 one, see effective.
+// classify returns the class of a. An IPv6 address that embeds an IPv4 address is classified by the
+// latter; see effective.
 func classify(a netip.Addr) addressClass {
 	a = effective(a)
 	for _, b := range specialBlocks {
@@ -90,16 +88,16 @@ func classify(a netip.Addr) addressClass {
 			return b.class
 		}
 	}
-	// Only 2000::/3 is assigned; 64:ff9b::/96 was replaced by what it embeds.
+	// Only 2000::/3 is assigned. An address in 64:ff9b::/96 was already replaced by its embedded
+	// address.
 	if a.Is6() && a.As16()[0]>>5 != 1 {
 		return classReserved
 	}
 	return classPublic
 }
 
-// effective is the address that is reached in the end: without a zone, and for
-// the forms that embed an IPv4 address (mapped, compatible, NAT64, 6to4) that
-// one.
+// effective returns the address that is ultimately reached. It removes the zone, and returns the
+// embedded IPv4 address of the mapped, compatible, NAT64 and 6to4 forms.
 func effective(a netip.Addr) netip.Addr {
 	a = a.WithZone("").Unmap()
 	if a.Is4() {

@@ -1,6 +1,6 @@
-// Package egress says which addresses may be connected to.
+// Package egress decides which addresses may be connected to.
 //
-// A service fetches what others name. Its [Policy] denies what is not public, unless the
-// operator has named it, and is asked twice: about the URL, which may say early that it
-// is of no use, and about every address that a connection is opened to.
+// A service fetches URLs that its users supply. Its [Policy] denies non-public addresses unless the
+// operator has allowed them. The policy is checked twice: for the URL, which permits an early
+// rejection, and for every address that a connection is opened to.
 package egress

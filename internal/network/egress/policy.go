@@ -14,49 +14,50 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Policy says which addresses may be connected to. It is a value and never
-// changes. The zero value is ServerPolicy(nil, nil).
+// Policy decides which addresses may be connected to. It is an immutable value. The zero value is
+// ServerPolicy(nil, nil).
 type Policy struct {
 	foreground bool
-	// named denies what allow does not contain, public addresses too.
+	// named denies every address outside allow, including public addresses.
 	named bool
 	allow []netip.Prefix
 	self  []netip.AddrPort
-	// port is allowed besides those of web servers, 0 for none; allPorts allows any.
+	// port is allowed in addition to the ports of web servers, 0 for none. allPorts allows every
+	// port.
 	port     uint16
 	allPorts bool
 }
 
-// For returns the policy for URLs of a scheme, which also allows the port of its own.
+// For returns the policy for URLs of a scheme, which also allows the scheme's own port.
 func (p Policy) For(scheme string) Policy {
 	s := locator.SchemeNamed(scheme)
 	p.port = uint16(cmp.Or(s.PlainPort, s.Port))
 	return p
 }
 
-// AnyPort returns the policy for connections on which nothing is sent that a service
-// could take for a command.
+// AnyPort returns the policy for connections that send nothing that a service could interpret as a
+// command.
 func (p Policy) AnyPort() Policy {
 	p.allPorts = true
 	return p
 }
 
-// deniesPort tells whether a port is that of another kind of server.
+// deniesPort reports whether a port belongs to a different kind of server.
 func (p Policy) deniesPort(port uint16) bool {
 	return port != p.port && !p.allPorts && deniedPort(port)
 }
 
-// ForegroundPolicy is for a person at a terminal, who may reach with us what
-// they may reach without: it denies nothing.
+// ForegroundPolicy returns a policy that denies nothing. It is for a user at a terminal, who can
+// reach the same addresses without godwit.
 func ForegroundPolicy() Policy { return Policy{foreground: true} }
 
-// ServerPolicy is for a service that fetches what others name. It denies every
-// address that is not public, the metadata services of clouds, the ports of
-// services that are not HTTP, and self, the service's own listeners (one with an
-// unspecified address stands for all addresses of the machine).
+// ServerPolicy returns the policy for a service that fetches URLs that its users supply. It denies
+// non-public addresses, cloud metadata services, the ports of non-HTTP services, and self, the
+// service's own listeners. A listener with an unspecified address stands for all addresses of the
+// machine.
 //
-// What allow contains is open, on every port; a metadata address only if allow
-// names exactly that address; self never.
+// Addresses in allow are permitted on every port. A metadata address is permitted only if allow
+// names exactly that address, and self is never permitted.
 func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 	p := Policy{allow: slices.Clone(allow), self: slices.Clone(self)}
 	for i, a := range p.allow {
@@ -70,8 +71,8 @@ func ServerPolicy(allow []netip.Prefix, self []netip.AddrPort) Policy {
 // Allowing returns the policy of the same service with other allowed networks.
 func (p Policy) Allowing(allow []netip.Prefix) Policy { return ServerPolicy(allow, p.self) }
 
-// deniedPort tells whether a port is that of a service that takes commands as
-// lines of text, which a request can forge, or that holds a cluster's secrets.
+// deniedPort reports whether a port belongs to a service that holds a cluster's secrets, or that
+// accepts text commands, which a request could forge.
 func deniedPort(port uint16) bool {
 	switch port {
 	case 0, 1, 7, 9, 11, 13, 15, 17, 19, 20, 21, 22, 23, 25, 37, 42, 43, 53, 69, 79, // the early services
@@ -84,7 +85,7 @@ func deniedPort(port uint16) bool {
 	return false
 }
 
-// CheckAddr denies a connection with an error of code egress.denied.
+// CheckAddr returns an egress.denied error if the policy denies a connection to a.
 func (p Policy) CheckAddr(a netip.AddrPort) error {
 	if p.foreground {
 		return nil
@@ -121,7 +122,7 @@ func (p Policy) own(a netip.Addr, port uint16) bool {
 	})
 }
 
-// local tells that an address is one of this machine's.
+// local reports whether an address belongs to this machine.
 func local(a netip.Addr) bool {
 	if a.IsLoopback() || a.IsUnspecified() {
 		return true
@@ -140,11 +141,10 @@ func local(a netip.Addr) bool {
 	})
 }
 
-// CheckURL refuses early what can be seen from an http or https URL alone: a
-// literal address, however it is written, or a name that always means this
-// machine or its metadata service. A URL that passes is checked again, resolved,
-// at every dial. Its errors are *errcode.Error, those of
-// [locator.NormalizeURL] or egress.denied.
+// CheckURL rejects an http or https URL early if the URL alone shows a denied target: a literal
+// address in any notation, or a name that always means this machine or its metadata service. A URL
+// that passes is checked again at every dial, after resolution. The errors are *errcode.Error,
+// either from [locator.NormalizeURL] or egress.denied.
 func (p Policy) CheckURL(raw string) error {
 	u, e := location.Parse(raw)
 	if e != nil {
@@ -153,16 +153,15 @@ func (p Policy) CheckURL(raw string) error {
 	return p.Check(u, false)
 }
 
-// OnlyNamed returns a policy that denies all addresses but those that allow
-// contains: for requests without protection that carry what is worth some. The
-// policy of a person at a terminal stays as it is.
+// OnlyNamed returns a policy that denies all addresses outside allow. It is for unencrypted
+// requests that carry sensitive data. A foreground policy is returned unchanged.
 func (p Policy) OnlyNamed() Policy {
 	p.named = true
 	return p
 }
 
-// CheckWebhook is CheckURL for the URL of a webhook, which must be https unless
-// it may lie at an address that the operator has named.
+// CheckWebhook is like CheckURL for the URL of a webhook, which must be https unless its host may
+// be at an address that the operator has allowed.
 func (p Policy) CheckWebhook(raw string) error {
 	u, e := location.Parse(raw)
 	if e != nil {
@@ -180,9 +179,8 @@ func (p Policy) CheckWebhook(raw string) error {
 	return p.OnlyNamed().Check(u, false)
 }
 
-// Check is CheckURL for a URL in canonical form. Behind a proxy there is no
-// dial of ours that would judge again: what allow opens is addresses, and a name
-// is none.
+// Check is like CheckURL for a URL in canonical form. Behind a proxy, no local dial checks the
+// address again, and allow permits only literal addresses, not names.
 func (p Policy) Check(u *url.URL, proxied bool) error {
 	if p.foreground {
 		return nil
@@ -198,7 +196,7 @@ func (p Policy) Check(u *url.URL, proxied bool) error {
 	}
 	switch {
 	case p.named && proxied:
-		// No address of ours will be judged.
+		// The resolved address will never be checked locally.
 		return p.needsHTTPS(u.Host)
 	case host == "localhost" || strings.HasSuffix(host, ".localhost"):
 		return at(netip.AddrFrom4([4]byte{127, 0, 0, 1}))

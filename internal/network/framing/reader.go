@@ -46,11 +46,13 @@ type Reader struct {
 	maxHeader int
 	toHEAD    atomic.Bool
 
-	// Read delivers rewritten, then left bytes of the input unchanged, and continues with next.
+	// Read delivers the bytes in rewritten, then passes left bytes of the input through unchanged,
+	// and then continues with the part in next.
 	rewritten []byte
 	left      int64
 	next      part
-	// informational: the last header had a status 1xx, so that the response is still to come.
+	// informational is set if the last header had a 1xx status, so the final response is still to
+	// come.
 	informational bool
 	// buffer is the reused memory of rewritten.
 	buffer []byte

@@ -1,3 +1,3 @@
-// Package location reads the URLs that users give and those that servers redirect to, and
-// keeps their paths as they were written.
+// Package location parses URLs from users and from redirects, and keeps their paths as they were
+// written.
 package location

@@ -7,10 +7,9 @@ import (
 	"strings"
 )
 
-// escapePath percent-encodes, in the path of a URL or of a reference to one,
-// what RFC 3986, section 3.3, has no place for but people write. Package net/url
-// encodes a path that holds such a character anew from its decoded form, in
-// which an encoded slash is a slash.
+// escapePath percent-encodes the characters that people write in the path of a URL or URL reference
+// although RFC 3986, section 3.3, forbids them. Otherwise package net/url re-encodes such a path
+// from its decoded form, which turns an encoded slash into a slash.
 func escapePath(raw string) string {
 	start := pathStart(raw)
 	end := len(raw)
@@ -30,7 +29,7 @@ func escapePath(raw string) string {
 	return out.String()
 }
 
-// pathStart is where the path begins: after scheme and authority, if there are.
+// pathStart returns the index at which the path begins, after any scheme and authority.
 func pathStart(raw string) int {
 	scheme, rest, found := strings.Cut(raw, "//")
 	if !found || scheme != "" && !strings.HasSuffix(scheme, ":") || strings.ContainsAny(scheme, "/?#") {
@@ -42,12 +41,11 @@ func pathStart(raw string) int {
 	return len(raw)
 }
 
-// parseURL is url.Parse for what is then sent as it was given.
+// parseURL is like url.Parse, for a URL that must be sent as it was given.
 func parseURL(raw string) (*url.URL, error) { return url.Parse(escapePath(raw)) }
 
-// escapeTarget percent-encodes what servers write raw into the path and query of a
-// Location: spaces, backslashes, letters of any encoding, and a lone percent sign in
-// the path.
+// escapeTarget percent-encodes the characters that servers leave unescaped in the path and query of
+// a Location: spaces, backslashes, letters of any encoding, and a lone percent sign in the path.
 func escapeTarget(raw string) string {
 	start := pathStart(raw)
 	path := true
@@ -65,7 +63,7 @@ func escapeTarget(raw string) string {
 	return out.String()
 }
 
-// escapeAt tells that two hexadecimal digits follow.
+// escapeAt reports whether two hexadecimal digits follow.
 func escapeAt(s string, i int) bool {
 	if i+2 >= len(s) {
 		return false

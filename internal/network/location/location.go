@@ -30,8 +30,8 @@ func parse(raw string, normalize func(raw, field string) (string, *errcode.Error
 // maxTarget bounds the target of a redirect, in bytes.
 const maxTarget = 8 << 10
 
-// Resolve makes an absolute, canonical URL of a Location. Unlike users, servers
-// may write what a URL cannot hold: many do.
+// Resolve converts a Location to an absolute, canonical URL. It accepts invalid characters that are
+// rejected in users' URLs, because many servers send them.
 func Resolve(base *url.URL, location string) (*url.URL, *errcode.Error) {
 	return resolve(base, location, locator.Scheme.TakesHTTPOptions)
 }
@@ -62,7 +62,7 @@ func resolve(base *url.URL, location string, allowed func(locator.Scheme) bool) 
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is too long")
 	}
 	if i := strings.IndexByte(location, '\\'); i >= 0 && i < max(pathStart(location), len("//")) {
-		// To some it is a slash, so that a host would follow.
+		// Some parsers treat a backslash as a slash, and would read the rest as a host.
 		return nil, errcode.Errorf(errcode.RedirectBad, "the redirect's target is not acceptable")
 	}
 	raw := escapeTarget(location)

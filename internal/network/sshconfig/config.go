@@ -1,8 +1,8 @@
-// Package sshconfig reads the configuration format of OpenSSH's client, and finds the settings for a
-// host and its jump hosts.
+// Package sshconfig reads the configuration format of OpenSSH's client, and finds the settings for
+// a host and its jump hosts.
 //
-// A command loads the files of its user with [Load], and puts what [Format] makes of them into a
-// transfer. That text has no includes, patterns or variables, so that [Parse] gives every node the same
+// A command loads its user's files with [Load], and stores the output of [Format] in a transfer.
+// That text has no includes, patterns or variables, so that [Parse] gives every node the same
 // settings.
 package sshconfig
 
@@ -22,7 +22,7 @@ import (
 // maxFiles bounds the files that a configuration includes, and so ends a loop.
 const maxFiles = 1000
 
-// Environment is what the names of files and variables in a configuration refer to.
+// Environment provides the values that file names and variables in a configuration refer to.
 type Environment struct {
 	Home, User string
 	Lookup     func(name string) (string, bool)
@@ -85,8 +85,9 @@ func (c *Config) read(file string) ([]line, error) {
 	return c.parse(string(text))
 }
 
-// The library fails on most Match lines, looks for included files in another home folder than $HOME,
-// and takes any "#" for the start of a comment. All three are masked before it gets the text.
+// The library fails on most Match lines, looks for included files in a home folder other than
+// $HOME, and treats any "#" as the start of a comment. All three are masked before the library gets
+// the text.
 const (
 	maskedKeyword = "masked-"
 	maskedHash    = "\x00"

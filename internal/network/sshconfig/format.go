@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Format returns a configuration in which a host has the given route, or "" if that takes no settings.
-// The texts for different hosts can be concatenated.
+// Format returns a configuration in which a host has the given route, or "" if the route needs no
+// settings. The texts for different hosts can be concatenated.
 func Format(asked Host, r Route) string {
 	var text strings.Builder
 	var jumps []string
@@ -20,7 +20,7 @@ func Format(asked Host, r Route) string {
 	return text.String() + formatHost(asked, r.Hosts[last], strings.Join(jumps, ","))
 }
 
-// formatHost leaves out what the request for the host says itself.
+// formatHost formats the settings of h, omitting those that asked already specifies.
 func formatHost(asked, h Host, jumps string) string {
 	var text strings.Builder
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`)

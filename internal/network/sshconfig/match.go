@@ -8,8 +8,8 @@ import (
 	"github.com/kevinburke/ssh_config"
 )
 
-// keywords are the supported directives. True marks those whose lines add up; of the others the
-// first line counts.
+// keywords are the supported directives. True marks directives whose lines accumulate; for the
+// others, the first line takes precedence.
 var keywords = map[string]bool{
 	"hostname": false, "port": false, "user": false, "proxyjump": false, "proxycommand": false,
 	"identityfile": true, "certificatefile": true, "identitiesonly": false, "identityagent": false,
@@ -22,7 +22,7 @@ type search struct {
 	config *Config
 	asked  Host
 	found  map[string][]string
-	// skipped are the conditions that cannot be evaluated, and that hold back a supported directive.
+	// skipped has the conditions that cannot be evaluated and that guard a supported directive.
 	skipped []string
 }
 
@@ -51,7 +51,7 @@ func (s *search) walk(lines []line) {
 				s.walk(file)
 			}
 		case strings.HasPrefix(l.keyword, "proxy") && s.found["proxyjump"] != nil, l.keyword == "proxyjump" && s.found["proxycommand"] != nil:
-			// Of these two directives the first counts.
+			// Of these two directives, the first takes precedence.
 		case supported && (addsUp || s.found[l.keyword] == nil):
 			s.found[l.keyword] = append(s.found[l.keyword], l.value)
 		}

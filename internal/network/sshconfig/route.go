@@ -24,7 +24,7 @@ type Host struct {
 	KeyAlias string
 	// The lists of algorithms are in the syntax of ssh.
 	Ciphers, KeyExchanges, MACs, HostKeyAlgorithms string
-	// IdentitiesOnly leaves out the keys of the agent that no file names.
+	// IdentitiesOnly omits the agent's keys that no file names.
 	IdentitiesOnly bool
 	// Agent is a socket, or NoAgent.
 	Agent                                            string
@@ -46,23 +46,24 @@ func (h *Host) NamesFiles() bool {
 type Route struct {
 	// Hosts are the jump hosts in order, and the server.
 	Hosts []Host
-	// Skipped are criteria of Match lines that were taken for false, because they are not supported.
+	// Skipped has the criteria of Match lines that were treated as false because they are not
+	// supported.
 	Skipped []string
 }
 
 // ErrProxyCommand means that a host is reached through a program.
 var ErrProxyCommand = errors.New("godwit does not run a ProxyCommand")
 
-// Route returns the way to a host of which only the name, the port and the user are set. The port and
-// the user may be empty, and take precedence otherwise.
+// Route returns the route to a host. Only the name, the port and the user of asked are set. The
+// port and the user are optional, and take precedence over the configuration.
 func (c *Config) Route(asked Host) (Route, error) {
 	var r Route
 	err := c.extend(&r, asked, c.options, nil)
 	return r, err
 }
 
-// extend adds a host to a route, after its jump hosts. Following are the values of ProxyJump that have
-// led to the host: a line that applies to all hosts does not send a jump host through itself.
+// extend adds a host to a route, after its jump hosts. following has the ProxyJump values that led
+// to the host, so that a line for all hosts does not route a jump host through itself.
 func (c *Config) extend(r *Route, asked Host, options []line, following []string) error {
 	s := &search{config: c, asked: asked, found: map[string][]string{}}
 	s.walk(options)

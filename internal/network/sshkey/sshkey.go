@@ -21,7 +21,7 @@ const maxFile = 256 << 10
 type Key struct {
 	// Public is nil for a locked key in a format that encrypts the public key too.
 	Public ssh.PublicKey
-	// Signer is nil unless the private key is at hand.
+	// Signer is nil unless the private key is available.
 	Signer ssh.Signer
 	// Locked means that the private key has a passphrase.
 	Locked bool
@@ -56,8 +56,8 @@ func Read(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxFile))
 }
 
-// Beside returns the public key and the certificate that ssh looks for beside the file of a key, as
-// a text for [Parse]. Files that cannot be read are left out.
+// Beside returns the public key and the certificate that ssh looks for next to a key file, as text
+// for [Parse]. Unreadable files are omitted.
 func Beside(name string) (public, certificate []byte) {
 	name = strings.TrimSuffix(name, ".pub")
 	public, _ = Read(name + ".pub")

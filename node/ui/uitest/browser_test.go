@@ -242,14 +242,14 @@ func (p *tab) press(name string) {
 	p.until(`((found) => (found?.click(), found))(%s)`, control(name))
 }
 
-// pressAndLoad presses a button that loads a new document, and waits for that.
+// pressAndLoad presses a button that loads a new document, and waits for the document.
 func (p *tab) pressAndLoad(name string) {
 	p.t.Helper()
 	p.until(`%s !== undefined`, control(name))
 	p.load(`%s.click()`, control(name))
 }
 
-// load runs a script that loads a new document, and waits for that.
+// load runs a script that loads a new document, and waits for the document.
 func (p *tab) load(script string, args ...any) {
 	p.t.Helper()
 	script = fmt.Sprintf(script, args...)

@@ -56,7 +56,7 @@ func TestOwnerIsKilled(t *testing.T) {
 	p.goTo("#/transfers?search=" + id)
 	p.until(`document.querySelector('td.node')?.innerText === 'n2' && document.querySelector('progress')?.value >= 25`)
 	p.do(evaluate(`window.bars = []; setInterval(() => bars.push(document.querySelector('progress')?.value ?? bars.at(-1)), 10)`))
-	// Progress is recorded only periodically, but a change is recorded at once.
+	// Progress is recorded only periodically, but a change is recorded immediately.
 	_, err := nodes[0].Update(t.Context(), &pb.UpdateTransferRequest{Id: id, Priority: pb.PriorityClass_HIGH})
 	check(t, err)
 	nodes[1].kill()

@@ -85,7 +85,8 @@ func TestEveryScreen(t *testing.T) {
 	p.keyboardOnly()
 }
 
-// crampedNumbers puts the widest values into a row of the list, and returns those that do not fit on one line.
+// crampedNumbers puts the widest values into a row of the list, and returns the values that do not
+// fit on one line.
 const crampedNumbers = `Object.entries({
 	'.progress small': '100 %% of 1023.9 MiB', '.speed': '1023.9 MiB/s', '.left': '23 h 59 min', '.age': '59 min',
 }).filter(([selector, text]) => {

@@ -82,7 +82,7 @@ type server struct {
 	process     *exec.Cmd
 }
 
-// shared is the node of all tests that look only at what they have created; see [unique].
+// shared is the node for all tests that look only at their own records; see [unique].
 var shared struct {
 	once   sync.Once
 	dir    string

@@ -13,8 +13,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// folderServer serves an index page with files. The status of a file named like "403-a" is that
-// number, and a file named "slow" takes until released is closed.
+// folderServer serves an index page with files. A file named like "403-a" has that number as its
+// status, and a file named "slow" blocks until released is closed.
 func folderServer(t *testing.T, released <-chan struct{}, names ...string) *pb.Endpoint {
 	t.Helper()
 	folder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -12,7 +12,7 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// newTeamServer returns a node that requires tokens, and the same node as root sees it in the
+// newTeamServer returns a node that requires tokens, and root's view of the same node in the
 // namespace ml. Each namespace has one download.
 func newTeamServer(t *testing.T) (s, ml *server) {
 	t.Helper()

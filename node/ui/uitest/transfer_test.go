@@ -139,7 +139,7 @@ func TestEditTheHeadersOfAPausedTransfer(t *testing.T) {
 	}
 }
 
-// A running transfer says what limits it, and takes a new rate limit.
+// A running transfer shows what limits it, and accepts a new rate limit.
 func TestEditTheRateOfARunningTransfer(t *testing.T) {
 	t.Parallel()
 	origin := webtest.New(t, webtest.Options{Seed: 1, Size: 4 << 20})

@@ -30,9 +30,9 @@ type Node_State int32
 const (
 	Node_STATE_UNSPECIFIED Node_State = 0
 	Node_ALIVE             Node_State = 1
-	// Serves, and gives away what it has; not ready until it is uncordoned.
+	// Serves requests and hands its work to other nodes. It is not ready until it is uncordoned.
 	Node_DRAINING Node_State = 2
-	// Does not answer; what it has stays its own for now.
+	// Does not respond, but keeps its work for the time being.
 	Node_SUSPECT Node_State = 3
 	Node_DEAD    Node_State = 4
 )
@@ -82,22 +82,22 @@ func (Node_State) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_cluster_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// Node is one member of the cluster, as the node that answers sees it.
+// Node is one member of the cluster, as the responding node sees it.
 type Node struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	State Node_State             `protobuf:"varint,2,opt,name=state,proto3,enum=godwit.v1.Node_State" json:"state,omitempty"`
-	// Addresses are host:port, as other nodes reach them.
+	// The addresses (host:port) at which other nodes reach the node.
 	ApiAddr    string `protobuf:"bytes,3,opt,name=api_addr,json=apiAddr,proto3" json:"api_addr,omitempty"`
 	RemoteAddr string `protobuf:"bytes,4,opt,name=remote_addr,json=remoteAddr,proto3" json:"remote_addr,omitempty"`
 	GossipAddr string `protobuf:"bytes,5,opt,name=gossip_addr,json=gossipAddr,proto3" json:"gossip_addr,omitempty"`
-	// Counts the lives of its process.
+	// How many times the node's process has started.
 	Epoch int64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// How many shards it owns.
+	// The number of shards that the node owns.
 	Shards    int32          `protobuf:"varint,7,opt,name=shards,proto3" json:"shards,omitempty"`
 	Transfers *NodeTransfers `protobuf:"bytes,8,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Version   string         `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
-	// True while it is given nothing new; absent otherwise.
+	// True while the node receives no new work; absent otherwise.
 	Cordoned *bool `protobuf:"varint,10,opt,name=cordoned,proto3,oneof" json:"cordoned,omitempty"`
 	// Absent for a node that does not report its load, such as one of an earlier version.
 	Load          *NodeLoad `protobuf:"bytes,11,opt,name=load,proto3" json:"load,omitempty"`
@@ -220,7 +220,7 @@ type NodeLoad struct {
 	FreeSlots int32 `protobuf:"varint,2,opt,name=free_slots,json=freeSlots,proto3" json:"free_slots,omitempty"`
 	// Transfers that wait only for a slot or for a connection to their host.
 	Waiting int32 `protobuf:"varint,3,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	// Those of them with the priority HIGH.
+	// The waiting transfers with the priority HIGH.
 	WaitingHigh   int32 `protobuf:"varint,4,opt,name=waiting_high,json=waitingHigh,proto3" json:"waiting_high,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -343,16 +343,16 @@ type Link struct {
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// free, metered or expensive.
 	Class string `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
-	// What it is for; everything that no other link names when empty.
+	// The hosts that are reached over this link. When empty, all hosts that no other link names.
 	Hosts []string `protobuf:"bytes,3,rep,name=hosts,proto3" json:"hosts,omitempty"`
-	// Bytes a second now; 0 while it is closed, absent without a limit.
+	// The current limit in bytes per second; 0 while the link is closed, absent without a limit.
 	DownRate *int64 `protobuf:"varint,4,opt,name=down_rate,json=downRate,proto3,oneof" json:"down_rate,omitempty"`
 	UpRate   *int64 `protobuf:"varint,5,opt,name=up_rate,json=upRate,proto3,oneof" json:"up_rate,omitempty"`
 	// Absent without a budget.
 	Budget *LinkBudget `protobuf:"bytes,6,opt,name=budget,proto3" json:"budget,omitempty"`
-	// What 1 GB costs, 0 if nobody has said.
+	// The price of 1 GB; 0 if none is configured.
 	Price float64 `protobuf:"fixed64,7,opt,name=price,proto3" json:"price,omitempty"`
-	// When somebody has opened it, the last first.
+	// The periods for which users opened the link, newest first.
 	Openings      []*LinkOpening `protobuf:"bytes,8,rep,name=openings,proto3" json:"openings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -447,7 +447,7 @@ func (x *Link) GetOpenings() []*LinkOpening {
 type LinkBudget struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Bytes int64                  `protobuf:"varint,1,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// Used since start_time, what nodes have taken and not used yet included.
+	// The bytes used since start_time, including bytes that nodes have reserved but not used yet.
 	UsedBytes     int64                  `protobuf:"varint,2,opt,name=used_bytes,json=usedBytes,proto3" json:"used_bytes,omitempty"`
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
@@ -517,7 +517,7 @@ type LinkOpening struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Time    *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Who asked for it.
+	// Who requested the opening.
 	By            string `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -659,7 +659,7 @@ type OpenLinkRequest struct {
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// At most 31 days; 0 ends an opening.
 	Duration *durationpb.Duration `protobuf:"bytes,2,opt,name=duration,proto3" json:"duration,omitempty"`
-	// Who asks, in at most 1024 bytes.
+	// The name of the requester, at most 1024 bytes.
 	By            string `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -26,9 +26,9 @@ type Group_Behavior int32
 
 const (
 	Group_BEHAVIOR_UNSPECIFIED Group_Behavior = 0
-	// As many at a time as limit says.
+	// Up to limit members run at a time.
 	Group_PARALLEL Group_Behavior = 1
-	// One after another.
+	// Members run one after another.
 	Group_SERIALIZED Group_Behavior = 2
 )
 
@@ -79,11 +79,11 @@ const (
 	MoveTransferRequest_WHERE_UNSPECIFIED MoveTransferRequest_Where = 0
 	MoveTransferRequest_FIRST             MoveTransferRequest_Where = 1
 	MoveTransferRequest_LAST              MoveTransferRequest_Where = 2
-	// Before or after the other one.
+	// Before or after the member that the field other names.
 	MoveTransferRequest_BEFORE MoveTransferRequest_Where = 3
 	MoveTransferRequest_AFTER  MoveTransferRequest_Where = 4
-	// Makes it the current one: it and all that follow it run before those that
-	// preceded it, and what runs now gives its turn back.
+	// Makes the member the current one. It and all members after it run before the members that
+	// preceded it, and running members give up their turns.
 	MoveTransferRequest_PLAY_FROM_HERE MoveTransferRequest_Where = 5
 )
 
@@ -134,30 +134,28 @@ func (MoveTransferRequest_Where) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_group_proto_rawDescGZIP(), []int{11, 0}
 }
 
-// Group is a queue of transfers: it decides in which order they run and how
-// many of them at a time.
+// Group is a queue of transfers. It determines their order and how many of them run at a time.
 type Group struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 128 of [A-Za-z0-9_.-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// PARALLEL when unspecified.
 	Behavior Group_Behavior `protobuf:"varint,2,opt,name=behavior,proto3,enum=godwit.v1.Group_Behavior" json:"behavior,omitempty"`
-	// How many run at a time; 0 is no limit. Always 1 when serialized.
+	// How many members run at a time; 0 is no limit. Always 1 when serialized.
 	Limit int32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	// A member that is paused, or waits to try again, keeps its turn: nothing
-	// overtakes it.
+	// A member that is paused or waiting for a retry keeps its turn, so no other member overtakes it.
 	StrictOrder bool `protobuf:"varint,4,opt,name=strict_order,json=strictOrder,proto3" json:"strict_order,omitempty"`
-	// Output only: no member runs.
+	// Output only: the group is paused, so no member runs.
 	Paused     bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	Labels     map[string]string      `protobuf:"bytes,6,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	UpdateTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
-	// Changes with every change of the record; give it to update conditionally.
+	// Changes with every change of the record. Pass it to UpdateGroup for a conditional update.
 	Etag string `protobuf:"bytes,9,opt,name=etag,proto3" json:"etag,omitempty"`
-	// Output only: those that have not ended.
+	// Output only: the members that have not ended.
 	Members *GroupMembers `protobuf:"bytes,10,opt,name=members,proto3" json:"members,omitempty"`
-	// When members run, by the clocks of the nodes: "22:00,off 06:00,0" is from 22:00 to
-	// 6:00. Always when empty.
+	// The times of day at which members run, by the clocks of the nodes. For example, "22:00,off
+	// 06:00,0" means from 22:00 to 6:00. When empty, members run at any time.
 	Timetable     string `protobuf:"bytes,11,opt,name=timetable,proto3" json:"timetable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -276,7 +274,7 @@ type GroupMembers struct {
 	Running int32                  `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`
 	Queued  int32                  `protobuf:"varint,3,opt,name=queued,proto3" json:"queued,omitempty"`
 	Paused  int32                  `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
-	// Ids in the order in which they run, at most 1000; not in lists.
+	// The ids of at most 1000 members, in the order in which they run. Absent in lists.
 	Order         []string `protobuf:"bytes,5,rep,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -490,7 +488,7 @@ func (x *ListGroupsRequest) GetPageToken() string {
 
 type ListGroupsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By name.
+	// Ordered by name.
 	Groups        []*Group `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
 	NextPageToken string   `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -544,7 +542,7 @@ func (x *ListGroupsResponse) GetNextPageToken() string {
 type UpdateGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Refused with etag.mismatch unless it is the current one; ignored if empty.
+	// If not empty, the call fails with etag.mismatch unless this is the current etag.
 	Etag          string         `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
 	Behavior      Group_Behavior `protobuf:"varint,3,opt,name=behavior,proto3,enum=godwit.v1.Group_Behavior" json:"behavior,omitempty"`
 	Limit         *int32         `protobuf:"varint,4,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
@@ -800,7 +798,7 @@ type MoveTransferRequest struct {
 	// The member to be moved.
 	Id    string                    `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Where MoveTransferRequest_Where `protobuf:"varint,3,opt,name=where,proto3,enum=godwit.v1.MoveTransferRequest_Where" json:"where,omitempty"`
-	// For BEFORE and AFTER.
+	// The member that BEFORE and AFTER refer to.
 	Other         string `protobuf:"bytes,4,opt,name=other,proto3" json:"other,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

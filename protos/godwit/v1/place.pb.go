@@ -28,11 +28,11 @@ type ListEntriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The folder or file, with the login and network settings for its server.
 	Place *Endpoint `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
-	// Short for a place that has only a URL.
+	// Shorthand for a place that has only a URL.
 	Url string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
-	// Lists the files of all folders below, and no folders.
+	// Lists the files in all subfolders too, and omits the folders themselves.
 	Recursive bool `protobuf:"varint,3,opt,name=recursive,proto3" json:"recursive,omitempty"`
-	// Leaves out all paths up to and including this path.
+	// Omits all paths up to and including this path.
 	After string `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	// Reads a whole S3 listing before the first entry, for servers that do not sort their keys.
 	SortFirst     bool `protobuf:"varint,5,opt,name=sort_first,json=sortFirst,proto3" json:"sort_first,omitempty"`

@@ -25,8 +25,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Remote is a folder together with the credentials and settings that reach it. Endpoints
-// name a file in the folder as NAME:PATH.
+// Remote is a folder together with the credentials and settings for accessing it. Endpoints name a
+// file in the folder as NAME:PATH.
 type Remote struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.

@@ -35,7 +35,7 @@ const (
 	Sync_PAUSED  Sync_Status = 3
 	// The last run has copied everything, and its deletions wait for ApproveSync.
 	Sync_NEEDS_APPROVAL Sync_Status = 4
-	// The destination has all that the last run selected.
+	// The destination has all files that the last run selected.
 	Sync_COMPLETED Sync_Status = 5
 	// Some files have failed, or some folders could not be listed.
 	Sync_INCOMPLETE Sync_Status = 6
@@ -270,7 +270,7 @@ const (
 	SyncEntry_DELETED   SyncEntry_Outcome = 6
 	// A link, a special file, or a destination that ifExists keeps.
 	SyncEntry_SKIPPED SyncEntry_Outcome = 7
-	// The source was listed and then missing.
+	// The source file was listed but then disappeared.
 	SyncEntry_VANISHED SyncEntry_Outcome = 8
 	SyncEntry_FAILED   SyncEntry_Outcome = 9
 )
@@ -337,9 +337,9 @@ type Sync struct {
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and
 	// destination when empty.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The two folders as source and destination, and what all files share: headers, network,
-	// objectHeaders, priority, costPolicy, connections, partSize, retries and labels.
-	// Its limitRate applies to the whole run.
+	// The two folders as source and destination, and the settings for all files: headers, network,
+	// objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate
+	// applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
 	Filter   *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// VERSION when unspecified.
@@ -348,8 +348,9 @@ type Sync struct {
 	IfExists ExistsPolicy_IfExists `protobuf:"varint,5,opt,name=if_exists,json=ifExists,proto3,enum=godwit.v1.ExistsPolicy_IfExists" json:"if_exists,omitempty"`
 	// Nothing is deleted when unspecified.
 	Delete Sync_Delete `protobuf:"varint,6,opt,name=delete,proto3,enum=godwit.v1.Sync_Delete" json:"delete,omitempty"`
-	// More deletions than this wait for approval: a number of files, a percentage of the
-	// destination such as "25%", or "off". When empty: more than 10 % and more than 100 files.
+	// The limit above which deletions wait for approval: a number of files, a percentage of the
+	// destination such as "25%", or "off". When empty, approval is needed for more than 10 % and more
+	// than 100 files.
 	MaxDelete string `protobuf:"bytes,7,opt,name=max_delete,json=maxDelete,proto3" json:"max_delete,omitempty"`
 	// The URL of a folder on the destination's server that receives replaced and deleted files.
 	BackupDir string `protobuf:"bytes,8,opt,name=backup_dir,json=backupDir,proto3" json:"backup_dir,omitempty"`
@@ -357,12 +358,12 @@ type Sync struct {
 	Links Sync_Links `protobuf:"varint,9,opt,name=links,proto3,enum=godwit.v1.Sync_Links" json:"links,omitempty"`
 	// Copies permission bits between local folders.
 	Perms bool `protobuf:"varint,10,opt,name=perms,proto3" json:"perms,omitempty"`
-	// Runs only report what they would do. In responses also set for a single dry run.
+	// Runs only report what they would do. In responses, it is also set for a single dry run.
 	DryRun bool `protobuf:"varint,11,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// Input only: declared digests by path, such as "sha256:HEX".
 	Checksums map[string]string `protobuf:"bytes,12,rep,name=checksums,proto3" json:"checksums,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The schedule: the time from the start of one run to the next, or a cron expression of five
-	// fields. Without both, the sync runs only on request.
+	// fields. If neither is set, the sync runs only on request.
 	Every *durationpb.Duration `protobuf:"bytes,13,opt,name=every,proto3" json:"every,omitempty"`
 	Cron  string               `protobuf:"bytes,14,opt,name=cron,proto3" json:"cron,omitempty"`
 	// The task at the end of each run: a webhook, or the name of a command in the nodes'
@@ -806,8 +807,9 @@ func (x *SyncRun) GetError() *Error {
 	return nil
 }
 
-// SyncFilter selects files. A path is selected if it matches an include pattern, or there is
-// none, and matches no exclude pattern. A file that is not selected is never deleted.
+// SyncFilter selects files. A path is selected if it matches an include pattern and no exclude
+// pattern. Without include patterns, every path is included. A file that is not selected is never
+// deleted.
 type SyncFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Patterns with *, **, ?, [] and {}. A pattern without a slash matches at any depth.
@@ -1100,13 +1102,13 @@ func (x *SyncProgress) GetBytesCopied() int64 {
 	return 0
 }
 
-// SyncFailure sums up the failures with one error code.
+// SyncFailure summarizes the failures that have the same error code.
 type SyncFailure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The error of the example.
+	// The error of the example path.
 	Error *Error `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
 	Count int32  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	// An example. The path of a folder ends in a slash.
+	// One failed path, as an example. The path of a folder ends in a slash.
 	Path          string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1273,8 +1275,8 @@ func (x *SyncEntry) GetError() *Error {
 type CreateSyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Sync  *Sync                  `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
-	// Gives an existing sync the new settings, and cancels a run with other settings. The index
-	// stays.
+	// Applies the new settings to an existing sync, and cancels a run that has different settings.
+	// The index is kept.
 	Replace bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	// Also starts a run, or resumes the run that has not ended.
 	Run           bool `protobuf:"varint,3,opt,name=run,proto3" json:"run,omitempty"`
@@ -1432,7 +1434,7 @@ func (x *ListSyncsRequest) GetPageToken() string {
 
 type ListSyncsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By name.
+	// Ordered by name.
 	Syncs         []*Sync `protobuf:"bytes,1,rep,name=syncs,proto3" json:"syncs,omitempty"`
 	NextPageToken string  `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -30,7 +30,7 @@ const (
 	Task_PENDING   Task_Status = 1
 	Task_RUNNING   Task_Status = 2
 	Task_SUCCEEDED Task_Status = 3
-	// Given up; deliver it again by hand.
+	// Abandoned; it can be redelivered manually.
 	Task_DEAD_LETTER Task_Status = 4
 )
 
@@ -134,27 +134,27 @@ func (Task_Kind) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_task_proto_rawDescGZIP(), []int{0, 1}
 }
 
-// Task is what runs once when a completion group has fired, until it has
-// succeeded or is given up.
+// Task is the action that runs once when a completion group fires. It is retried until it succeeds
+// or is abandoned.
 type Task struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Follows from what triggered it, and is the webhook-id of every delivery.
+	// Derived from the trigger of the task. It is also the webhook-id of every delivery.
 	Id     string      `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Status Task_Status `protobuf:"varint,2,opt,name=status,proto3,enum=godwit.v1.Task_Status" json:"status,omitempty"`
 	Kind   Task_Kind   `protobuf:"varint,3,opt,name=kind,proto3,enum=godwit.v1.Task_Kind" json:"kind,omitempty"`
-	// What triggered it: one of the two.
+	// The trigger of the task: either this field or the next is set.
 	CompletionGroup string `protobuf:"bytes,4,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	Transfer        string `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	Attempts        int32  `protobuf:"varint,6,opt,name=attempts,proto3" json:"attempts,omitempty"`
-	// The last ones, oldest first.
+	// The most recent attempts, oldest first.
 	AttemptHistory []*TaskAttempt `protobuf:"bytes,7,rep,name=attempt_history,json=attemptHistory,proto3" json:"attempt_history,omitempty"`
-	// When a pending one tries again.
+	// When a pending task makes its next attempt.
 	NextAttemptTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=next_attempt_time,json=nextAttemptTime,proto3" json:"next_attempt_time,omitempty"`
 	CreateTime      *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	FinishTime      *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=finish_time,json=finishTime,proto3" json:"finish_time,omitempty"`
-	// Why it is DEAD_LETTER, or why the last attempt failed.
+	// Why the task is DEAD_LETTER, or why the last attempt failed.
 	Error *Error `protobuf:"bytes,11,opt,name=error,proto3" json:"error,omitempty"`
-	// Where it goes: a URL without query, a command's name, a channel.
+	// The recipient: a URL without its query, the name of a command, or a channel.
 	Target string `protobuf:"bytes,12,opt,name=target,proto3" json:"target,omitempty"`
 	// Transfers that a SUBMIT task has created.
 	Submitted     []string `protobuf:"bytes,13,rep,name=submitted,proto3" json:"submitted,omitempty"`
@@ -297,13 +297,13 @@ type TaskAttempt struct {
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	Node      string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
-	// Of a webhook's answer; 0 when there was none.
+	// The HTTP status of a webhook's response; 0 if there was no response.
 	StatusCode int32 `protobuf:"varint,4,opt,name=status_code,json=statusCode,proto3" json:"status_code,omitempty"`
-	// Of a command that ended by itself.
+	// The exit code of a command that exited on its own.
 	ExitCode *int32 `protobuf:"varint,5,opt,name=exit_code,json=exitCode,proto3,oneof" json:"exit_code,omitempty"`
-	// The beginning of the answer, or the end of a command's output: at most 4 KiB.
+	// The beginning of the response, or the end of a command's output; at most 4 KiB.
 	Output string `protobuf:"bytes,6,opt,name=output,proto3" json:"output,omitempty"`
-	// Absent when it succeeded.
+	// Absent if the attempt succeeded.
 	Error         *Error `protobuf:"bytes,7,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -495,7 +495,7 @@ func (x *ListTasksRequest) GetStatuses() []Task_Status {
 
 type ListTasksResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By id.
+	// Ordered by id.
 	Tasks         []*Task `protobuf:"bytes,1,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	NextPageToken string  `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -593,8 +593,8 @@ func (x *RedeliverTaskRequest) GetId() string {
 type UpdateTaskRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// What is given takes the place of what the task has; headers that of all its
-	// headers.
+	// Fields that are set replace the task's values. If headers are given, they replace all the
+	// task's headers.
 	Webhook       *Webhook `protobuf:"bytes,2,opt,name=webhook,proto3" json:"webhook,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -32,8 +32,8 @@ type Namespace struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 63 of [a-z0-9-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Absolute paths of the namespace's folders. They lie within the file roots of the nodes and
-	// do not overlap those of another namespace. Not for "default".
+	// Absolute paths of the namespace's folders. They are inside the file roots of the nodes and do
+	// not overlap the folders of another namespace. Not for "default".
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
 	// Networks that are allowed besides public addresses, in CIDR form. Not for "default".
 	EgressAllow []string `protobuf:"bytes,3,rep,name=egress_allow,json=egressAllow,proto3" json:"egress_allow,omitempty"`
@@ -139,8 +139,8 @@ func (x *Namespace) GetCreateTime() *timestamppb.Timestamp {
 // Token is a stored credential with a role. Only its hash is kept.
 type Token struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 64 of [A-Za-z0-9._-], beginning with a letter or digit. Unique in its namespace;
-	// tokens of the cluster share their names with those of "default".
+	// 1 to 64 of [A-Za-z0-9._-], beginning with a letter or digit. Unique in its namespace; for
+	// uniqueness, tokens of the cluster count as part of "default".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Empty for the roles "monitor" and "operator".
 	Namespace string `protobuf:"bytes,2,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -337,7 +337,7 @@ func (x *Binding) GetCreateTime() *timestamppb.Timestamp {
 	return nil
 }
 
-// Caller describes who makes a call.
+// Caller describes the identity of a caller.
 type Caller struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "root" for a token of --api-token-file, NAMESPACE/NAME for a token of a namespace, NAME for
@@ -350,7 +350,8 @@ type Caller struct {
 	// The namespaces that the caller may select, in order.
 	Namespaces []string `protobuf:"bytes,4,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
 	// The methods that the caller may call in the namespace, such as "TransferService/GetTransfer".
-	// BulkTransfers allows an action to those who may call the method for a single transfer.
+	// BulkTransfers allows an action if the caller may call the corresponding method for a single
+	// transfer.
 	Methods []string `protobuf:"bytes,5,rep,name=methods,proto3" json:"methods,omitempty"`
 	// Absent if the credential does not expire.
 	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`

@@ -28,12 +28,12 @@ const (
 type WarmItem_Outcome int32
 
 const (
-	// It is looked at or downloaded.
+	// The item is being checked or downloaded.
 	WarmItem_OUTCOME_UNSPECIFIED WarmItem_Outcome = 0
 	WarmItem_NEW                 WarmItem_Outcome = 1
 	WarmItem_UNCHANGED           WarmItem_Outcome = 2
 	WarmItem_FAILED              WarmItem_Outcome = 3
-	// A limit of the set leaves it out.
+	// A limit of the set excludes the item.
 	WarmItem_SKIPPED WarmItem_Outcome = 4
 )
 
@@ -82,32 +82,32 @@ func (WarmItem_Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_godwit_v1_warm_proto_rawDescGZIP(), []int{1, 0}
 }
 
-// WarmSet is a list of URLs that is read again at each run. What is new at their servers
-// is downloaded.
+// WarmSet is a list of URLs. Each run reads the list again and downloads the content that is new at
+// the servers.
 type WarmSet struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// What each download is like, such as its headers. Its source is where the list is, its
-	// destination the folder of the results. Priority is LOW when unspecified, the cost
-	// policy UNRESTRICTED_ONLY.
+	// The template for each download, with settings such as headers. Its source is the location of
+	// the list, and its destination is the folder for the results. The default priority is LOW, and
+	// the default cost policy is UNRESTRICTED_ONLY.
 	Download *Transfer `protobuf:"bytes,2,opt,name=download,proto3" json:"download,omitempty"`
 	// Input only: the list itself, in place of download.source; at most 1 MiB.
 	Manifest []byte `protobuf:"bytes,3,opt,name=manifest,proto3" json:"manifest,omitempty"`
-	// What the completion group of each run is like, such as its webhook. Runs that find
-	// nothing new have none.
+	// The template for the completion group of each run, with settings such as a webhook. A run that
+	// finds nothing new has no completion group.
 	CompletionGroup *CompletionGroup `protobuf:"bytes,4,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
-	// It runs so long after the beginning of the last run, or as a cron expression of five
-	// fields says, by the clock of the node. Without both it runs when it is made, and
+	// The schedule: the time from the start of one run to the next, or a cron expression of five
+	// fields, by the clock of the node. If neither is set, the set runs when it is created and
 	// whenever RunWarmSet is called.
 	Every *durationpb.Duration `protobuf:"bytes,5,opt,name=every,proto3" json:"every,omitempty"`
 	Cron  string               `protobuf:"bytes,6,opt,name=cron,proto3" json:"cron,omitempty"`
 	// At most 5000; 1000 when 0.
 	MaxItems int32 `protobuf:"varint,7,opt,name=max_items,json=maxItems,proto3" json:"max_items,omitempty"`
-	// Of all items together; 0 is no limit.
+	// The limit for all items together; 0 is no limit.
 	MaxBytes int64 `protobuf:"varint,8,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	// How many versions of each item are kept; 1 when 0. Each of several has a name of its
-	// own, which begins with the time of its run.
+	// How many versions of each item are kept; 1 when 0. If several are kept, the name of each
+	// version begins with the time of its run.
 	Keep int32 `protobuf:"varint,9,opt,name=keep,proto3" json:"keep,omitempty"`
 	// Output only: a run is in progress.
 	Running bool `protobuf:"varint,10,opt,name=running,proto3" json:"running,omitempty"`
@@ -314,11 +314,11 @@ type WarmItem struct {
 	// Without query and userinfo.
 	Url     string           `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
 	Outcome WarmItem_Outcome `protobuf:"varint,2,opt,name=outcome,proto3,enum=godwit.v1.WarmItem_Outcome" json:"outcome,omitempty"`
-	// Why it failed or was skipped.
+	// Why the item failed or was skipped.
 	Error *Error `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	// Its download in the last run.
+	// The item's download in the last run.
 	Transfer string `protobuf:"bytes,4,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// The newest version that is there; absent before the first.
+	// The destination of the newest stored version; absent until a version is stored.
 	Destination string                 `protobuf:"bytes,5,opt,name=destination,proto3" json:"destination,omitempty"`
 	Size        int64                  `protobuf:"varint,6,opt,name=size,proto3" json:"size,omitempty"`
 	Time        *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
@@ -426,7 +426,7 @@ func (x *WarmItem) GetWarnings() []*Error {
 type CreateWarmSetRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	WarmSet *WarmSet               `protobuf:"bytes,1,opt,name=warm_set,json=warmSet,proto3" json:"warm_set,omitempty"`
-	// Gives a set that exists the new settings. Items keep their versions.
+	// Applies the new settings to an existing set. Items keep their versions.
 	Replace       bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -575,7 +575,7 @@ func (x *ListWarmSetsRequest) GetPageToken() string {
 
 type ListWarmSetsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By name.
+	// Ordered by name.
 	WarmSets      []*WarmSet `protobuf:"bytes,1,rep,name=warm_sets,json=warmSets,proto3" json:"warm_sets,omitempty"`
 	NextPageToken string     `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -87,7 +87,7 @@ func listedContent(name string) []byte {
 	return []byte(name)
 }
 
-// list returns the paths of a listing, and checks what else the entries say.
+// list returns the paths of a listing, and checks the other fields of the entries.
 func (p Place) list(t *testing.T, opts backend.ListOptions) (paths []string) {
 	t.Helper()
 	for info, err := range p.Backend.(backend.Lister).List(t.Context(), p.at("list/"), opts) {
@@ -124,7 +124,7 @@ func (p Place) testRemover(t *testing.T) {
 	remover := p.Backend.(backend.Remover)
 	const kept = "remove/folder/kept"
 	p.Files.Put(t, kept, []byte(kept), longAgo)
-	// These files match if a name is taken for a pattern or decoded twice.
+	// These files match if a name is treated as a pattern or decoded twice.
 	bystanders := []string{"remove/a", "remove/A", "remove/a b"}
 	for _, name := range bystanders {
 		p.Files.Put(t, name, []byte(name), longAgo)

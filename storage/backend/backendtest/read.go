@@ -127,7 +127,8 @@ func (p Place) testChanged(t *testing.T) {
 				t.Errorf("%s: got %d bytes that are not those of the first version, %v", name, len(got), err)
 			}
 		} else if err == nil {
-			// An HTTP server may send the whole new version, which is then labeled as that.
+			// An HTTP server may send the whole new version; the response must then identify the
+			// new version.
 			if second.Offset != 0 || second.Size == r.Size && second.Validator.Same(r.Validator) {
 				t.Errorf("%s: %d bytes of the new version were delivered as a range of the old one", name, len(got))
 			}
@@ -156,8 +157,8 @@ func (p Place) testGrowing(t *testing.T) {
 	}
 }
 
-// testRefusedLogin checks that a wrong password does not reach the server again for other files, and
-// does not hold up the right password.
+// testRefusedLogin checks that a wrong password is not sent again for other files, and does not
+// delay a login with the right password.
 func (p Place) testRefusedLogin(t *testing.T) {
 	user, password, _ := remote.Login(p.Root.Headers)
 	if password == "" {
@@ -180,8 +181,8 @@ func (p Place) testRefusedLogin(t *testing.T) {
 	p.stat(t, "login/first")
 }
 
-// testCutReads cuts the connections after any number of bytes. A read may overcome that or fail, but
-// must not deliver other bytes or end early, and the rest must be readable afterwards.
+// testCutReads cuts the connections after any number of bytes. A read may recover or fail, but must
+// not deliver wrong bytes or end early, and the rest must be readable afterwards.
 func (p Place) testCutReads(t *testing.T) {
 	const name, size = "cut/read", 400_000
 	want := noise(5, size)
@@ -192,7 +193,8 @@ func (p Place) testCutReads(t *testing.T) {
 		budget := []int64{random.Int64N(600), random.Int64N(size - offset), size - offset - 1, size - offset + random.Int64N(600)}[n/2%4]
 		p.Relay.CutAfter(budget)
 		_, got, err := p.read(t, p.rangeOf(name, info, offset, size-offset))
-		// A backend may overcome even a cut in the content, if it has not seen the response yet.
+		// A backend may recover even from a cut in the content, if it has not seen the response
+		// yet.
 		if p.Relay.disarm() && budget > size/10 {
 			cuts++
 		}

@@ -44,14 +44,14 @@ func NewRelay(t *testing.T, server string) *Relay {
 }
 
 // CutAfter cuts all connections once, when n more bytes have passed in either direction. A negative
-// n cancels that.
+// n cancels the cut.
 func (r *Relay) CutAfter(n int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.budget = n
 }
 
-// listen relays the connections to a new port, or only the first one.
+// listen opens a new port and relays its connections; with once, only the first connection.
 func (r *Relay) listen(server string, once bool) (*net.TCPAddr, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +125,7 @@ func (r *Relay) pass(to, from net.Conn) {
 	}
 }
 
-// disarm withdraws the cut of CutAfter, and reports whether it has happened.
+// disarm cancels the cut scheduled by CutAfter, and reports whether the cut has already happened.
 func (r *Relay) disarm() (cut bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -26,11 +26,11 @@ type Place struct {
 	Backend backend.Backend
 	// Root is the folder. Its URL ends in a slash.
 	Root backend.Location
-	// Files reaches the same folder without the backend.
+	// Files accesses the same folder without the backend.
 	Files Files
 	// Relay carries all connections of the backend. It is nil if the backend has no connections.
 	Relay *Relay
-	// ReadOnly and NoListing describe a server that lacks what the backend could do.
+	// ReadOnly and NoListing describe a server that lacks a capability that the backend supports.
 	ReadOnly, NoListing bool
 	// NoVersions describes a server that reports neither times nor entity tags. The backend must not
 	// claim to know a version then, so that no download is resumed.
@@ -84,10 +84,11 @@ func Run(t *testing.T, p Place) {
 	}
 }
 
-// sizes include an empty file, and both sides of the size up to which files are read at once.
+// sizes includes an empty file, and sizes on both sides of the limit up to which files are read
+// whole when opened.
 var sizes = []int{0, 1, 5000, 256 << 10, 256<<10 + 1, 600_001}
 
-// oddNames are valid on every server, and mean something else in a URL, a shell or a listing.
+// oddNames are valid on every server, but have a special meaning in a URL, a shell or a listing.
 var oddNames = []string{
 	"with space", "two  spaces", "100%", "%41", "a+b", "a#b", "a?b=c&d", "a;b", "a:b", "-rf", "a'b\"c", "<a>", "[a]*", "a -> b", "~a", "größe-日本",
 }

@@ -59,7 +59,7 @@ func (p Place) testPartWriter(t *testing.T) {
 	}
 }
 
-// sending calls a StreamWriter in the order in which the engine does.
+// sending calls the methods of a StreamWriter in the same order as the engine.
 type sending struct {
 	backend.StreamWriter
 	upload.Upload
@@ -103,7 +103,7 @@ func (s *sending) prepare(ctx context.Context) (*upload.Answer, *upload.Failure)
 	return opened.Answer, f
 }
 
-// attempt continues the upload until it is complete or fails.
+// attempt resumes the upload and runs until it is complete or fails.
 func (s *sending) attempt(ctx context.Context) *errcode.Error {
 	answer, f := s.prepare(ctx)
 	if answer == nil && f == nil {

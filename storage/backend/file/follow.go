@@ -30,7 +30,8 @@ func follow(top, below, name string) fs.FileInfo {
 	return info
 }
 
-// resolve returns the path below top that a folder has without links, or below if that is unknown.
+// resolve returns the path of a folder relative to top, with links resolved. It returns the
+// argument below if that path is unknown.
 func resolve(top, below string) string {
 	root, err := filepath.EvalSymlinks(top)
 	target, err2 := filepath.EvalSymlinks(filepath.Join(top, below))

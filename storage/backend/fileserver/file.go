@@ -1,5 +1,6 @@
-// Package fileserver has what the backends of SFTP and FTP share: size and modification time are the
-// only version of a file, and the size that a server reports may be wrong.
+// Package fileserver contains the code that the SFTP and FTP backends share. In both protocols only
+// size and modification time identify the version of a file, and the size that a server reports may
+// be wrong.
 package fileserver
 
 import (
@@ -13,19 +14,19 @@ import (
 	"godwit/transfer/remote"
 )
 
-// File is what a server says of one.
+// File holds the attributes that a server reports for a file.
 type File struct {
 	// Size is in bytes, or content.UnknownSize.
 	Size int64
-	// Modified is zero where the server does not say it.
+	// Modified is zero if the server does not report it.
 	Modified time.Time
 }
 
 // UnknownFile is a file of which the server reports nothing.
 var UnknownFile = File{Size: content.UnknownSize}
 
-// Answer makes the answer to a request of a file, without its body, or says why it is not
-// the one that is wanted. Size and time are all that tells versions apart.
+// Answer returns the response to a request for the file, without a body, or an error if the file is
+// not the requested version. Only size and time distinguish versions.
 func (f File) Answer(req backend.Request) (*backend.Response, *errcode.Error) {
 	now := time.Now().UTC().Truncate(time.Second)
 	r := &backend.Response{

@@ -14,22 +14,22 @@ import (
 )
 
 // The size that an SFTP or FTP server reports is a hint: gateways, mainframes and generated files
-// report 0, too little, too much or nothing. A file ends where the protocol says so.
+// report 0, too little, too much or nothing. A file ends where the protocol signals its end.
 
 // smallFile is the reported size up to which a file is read before its response is returned. The
 // response then has the true size, and no second request is needed if the hint was wrong.
 const smallFile = 256 << 10
 
-// FileStream reads an open file on an SFTP or FTP server, from the offset of its response on.
+// FileStream reads an open file on an SFTP or FTP server, starting at the offset of its response.
 type FileStream interface {
 	// Read returns io.EOF only after the server has confirmed the end of the file.
 	network.Stream
-	// Stat ends the reading and describes the file again. The result is UnknownFile if the server does
-	// not describe the file, as a mailbox that has handed the file out.
+	// Stat stops reading and describes the file again. The result is UnknownFile if the server does
+	// not describe the file, for example a mailbox server that has already delivered it.
 	Stat() (File, error)
 }
 
-// Small reports whether a file is read at once when it is opened.
+// Small reports whether a file is read whole when it is opened.
 func (f File) Small() bool { return f.Size <= smallFile }
 
 // ReadsToEnd reports whether the body of a response is read up to the end of the file.
@@ -37,9 +37,9 @@ func (f File) ReadsToEnd(r *backend.Response) bool {
 	return r.Length == content.UnknownSize || r.Offset+r.Length == f.Size
 }
 
-// Deliver sets the body of a response that Answer has made. The body delivers the last byte of the
-// file only after the server has confirmed the end and the file is known to be unchanged. Deliver
-// may correct the size in the response. It closes the stream if it fails.
+// Deliver sets the body of a response that Answer has returned. The body delivers the last byte of
+// the file only after the server has confirmed the end and the file is known to be unchanged.
+// Deliver may correct the size in the response. It closes the stream if it fails.
 func (f File) Deliver(ctx context.Context, t *network.Transport, host string, req backend.Request, r *backend.Response, s FileStream) *errcode.Error {
 	b := &fileBody{FileStream: s, file: f, at: r.Offset, end: r.Offset + r.Length, growing: req.Growing}
 	small := r.Offset == 0 && f.Small() && f.ReadsToEnd(r) && !req.DescribesOnly()
@@ -55,7 +55,7 @@ func (f File) Deliver(ctx context.Context, t *network.Transport, host string, re
 	return readAhead(ctx, host, r)
 }
 
-// readAhead reads a file that is reported to be small, and sets the size that it really has.
+// readAhead reads a file that is reported to be small, and sets its actual size.
 func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.Error {
 	var head bytes.Buffer
 	head.Grow(int(max(r.Size, 0)) + bytes.MinRead)
@@ -73,8 +73,8 @@ func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.E
 		_ = rest.Close()
 		return network.Describe(ctx, err, host)
 	}
-	// After an error the bytes are delivered all the same, so that the download can resume behind
-	// them. The rest of the body repeats the error.
+	// Bytes read before an error are still delivered, so that the download can resume after them.
+	// The rest of the body repeats the error.
 	r.Body = struct {
 		io.Reader
 		io.Closer
@@ -85,10 +85,10 @@ func readAhead(ctx context.Context, host string, r *backend.Response) *errcode.E
 // fileBody delivers a range of a file.
 type fileBody struct {
 	FileStream
-	// file is what the server reported when the file was opened.
+	// file holds the attributes that the server reported when the file was opened.
 	file File
-	// at is the next byte. End is the end of the range, or content.UnknownSize if the file is read
-	// to its end whatever its size.
+	// at is the offset of the next byte. end is the end of the range, or content.UnknownSize if the
+	// file is read to its end regardless of its size.
 	at, end int64
 	// growing accepts a file that is appended to.
 	growing bool
@@ -140,7 +140,7 @@ func (b *fileBody) checkEnd() error {
 	return b.checkUnchanged()
 }
 
-// checkUnchanged checks that the server still reports what it did when the file was opened.
+// checkUnchanged checks that the server reports the same attributes as when the file was opened.
 func (b *fileBody) checkUnchanged() error {
 	if b.file == UnknownFile {
 		return nil
@@ -166,8 +166,8 @@ func (b *fileBody) wrongSize(sent string) error {
 	return errcode.Errorf(errcode.WrongSize, "the server reports a size of %d bytes, but sends %s", b.file.Size, sent)
 }
 
-// ConnectionLost wraps the error of a broken connection so that no reader takes it for the end of a
-// file.
+// ConnectionLost wraps the error of a broken connection so that no reader mistakes it for the end
+// of a file.
 func ConnectionLost(err error) error {
 	if !errors.Is(err, io.EOF) {
 		return err

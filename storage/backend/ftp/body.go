@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// confirmTimeout is how long a server may take to confirm a complete transfer, closeTimeout how
-	// long to acknowledge one that was given up.
+	// confirmTimeout is how long a server may take to confirm a complete transfer. closeTimeout is
+	// how long it may take to acknowledge an aborted transfer.
 	confirmTimeout = 20 * time.Second
 	closeTimeout   = 5 * time.Second
 )
 
-// body reads a file from an offset on. It implements fileserver.FileStream.
+// body reads a file, starting at an offset. It implements fileserver.FileStream.
 type body struct {
 	// ctx bounds the reading.
 	ctx    context.Context
@@ -29,20 +29,21 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed is the reply, if the server has said that the file is unavailable when it was asked
-	// for size and time.
+	// undescribed is the server's reply if it reported the file as unavailable when asked for size
+	// and time.
 	undescribed error
-	// data is nil if no content was requested; ended: it is closed.
+	// data is nil if no content was requested. ended is set once data is closed.
 	data  *dataConn
 	ended bool
-	// from is the first byte, at the next one.
+	// from is the offset of the first byte, and at is the offset of the next byte.
 	from, at int64
 	// expected is the size of the file according to SIZE or else to the reply to RETR.
 	expected int64
 }
 
-// describe asks for the size and the time of the file. If the server reports neither, the file's folder
-// is entered, as curl and wget always do: some servers take only plain names.
+// describe requests the size and the time of the file. If the server reports neither, describe
+// changes to the file's folder, as curl and wget always do, because some servers accept only plain
+// names.
 func (b *body) describe() (info fileserver.File, refusal, err error) {
 	info, refusal, err = b.conn.stat(b.path)
 	folder, name := path.Split(b.path)
@@ -68,8 +69,8 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if err != nil {
 		return nil, err
 	}
-	// A file that had a size is gone. Otherwise the reply to RETR decides: some servers refuse SIZE
-	// with 550 for files that they send.
+	// If the file had a size earlier, it is gone. Otherwise the reply to RETR decides, because some
+	// servers refuse SIZE with 550 for files that they do send.
 	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
 		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
@@ -99,8 +100,8 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	return r, nil
 }
 
-// Read implements io.Reader. A server closes the data connection after a failure too: only its
-// reply on the control connection says that the file has ended (RFC 959, section 5.4).
+// Read implements io.Reader. A server also closes the data connection after a failure, so only its
+// reply on the control connection confirms the end of the file (RFC 959, section 5.4).
 func (b *body) Read(p []byte) (int, error) {
 	n, err := b.data.Read(p)
 	b.at += int64(n)
@@ -120,8 +121,9 @@ func (b *body) Read(p []byte) (int, error) {
 	return 0, io.EOF
 }
 
-// endsAt reports whether the file ends before its reported size. A server also confirms a transfer
-// that was cut on the way, so it is asked for the rest from the last byte on, which must be just that.
+// endsAt reports whether the file really ends at size, before its reported size. A server also
+// confirms a transfer that was cut in transit, so endsAt requests the file again from the last byte
+// and expects exactly one byte.
 func (b *body) endsAt(size int64) bool {
 	if size == 0 {
 		return false

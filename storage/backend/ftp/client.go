@@ -1,11 +1,11 @@
 // Package ftp reads and writes files on FTP servers, with or without TLS.
 //
-// [Client.Open] is what web.Client.Open is for HTTP. Size and modification time are
-// all that tells one version of a file from another; both are compared when a file is
-// opened and again after its last byte.
+// [Client.Open] is the FTP counterpart of web.Client.Open. Only size and modification time
+// distinguish the versions of a file; both are compared when a file is opened and again after its
+// last byte.
 //
-// Servers connect to nobody: transfers are passive, and data comes from the very address
-// of the control connection, whatever a server says.
+// Servers never open connections: transfers are passive, and data connections go to the address of
+// the control connection, whatever address the server names.
 package ftp
 
 import (
@@ -35,16 +35,16 @@ type Client struct {
 	// error noTunnel.
 	Gateway func(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error)
 
-	// transports are by scheme.
+	// transports is keyed by scheme.
 	transports map[string]*network.Transport
 
 	mu sync.Mutex // guards the fields below
-	// idle has the connections that are kept.
+	// idle holds the idle connections.
 	idle   map[account][]*conn
 	quirks map[account]*quirks
 }
 
-// New makes a Client.
+// New returns a new Client.
 func New(config network.Config) *Client {
 	return &Client{
 		transports: map[string]*network.Transport{"ftp": network.NewTransport(config, "ftp"), "ftps": network.NewTransport(config, "ftps")},
@@ -69,7 +69,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 	return r.Info(), nil
 }
 
-// Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading
+// Open requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
 // the body, which the caller closes.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	_, r, err := c.openBody(ctx, req)
@@ -106,7 +106,7 @@ func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *bac
 	return b, r, nil
 }
 
-// find opens a file; without restart, at its first byte.
+// find opens a file. If restart is false, reading starts at the first byte.
 func (c *Client) find(ctx context.Context, req backend.Request, u *url.URL, restart bool) (b *body, r *backend.Response, err error) {
 	_, err = c.command(ctx, c.accountFor(req, u), func(on *conn) (err error) {
 		b = &body{client: c, conn: on, path: pathOf(u)}
@@ -124,8 +124,8 @@ func (c *Client) parse(raw string) (*url.URL, error) {
 	return u, nil
 }
 
-// pathOf is the path on the server: as RFC 1738 has it, from the folder in which a login
-// begins unless it begins with a second slash.
+// pathOf returns the path on the server. As in RFC 1738, the path is relative to the login folder
+// unless it begins with a second slash.
 func pathOf(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimPrefix(u.Path, "/"), "~/")
 }

@@ -62,14 +62,14 @@ func (s *site) all() backend.Request {
 	}
 }
 
-// part asks for some of what an answer had.
+// part returns a request for a range of the version that a response describes.
 func (s *site) part(of *backend.Response) backend.Request {
 	req := s.all()
 	req.Offset, req.Length, req.Size, req.Validator = 1<<20+5, 1<<20, of.Size, of.Validator
 	return req
 }
 
-// open must succeed.
+// open opens and reads a file, and fails the test on an error.
 func (s *site) open(t *testing.T, req backend.Request) (*backend.Response, []byte) {
 	t.Helper()
 	r, err := s.client.Open(t.Context(), req)
@@ -84,7 +84,7 @@ func (s *site) open(t *testing.T, req backend.Request) (*backend.Response, []byt
 	return r, got
 }
 
-// codeOf is the code of an error that must be there.
+// codeOf returns the code of err, and fails the test if there is no error.
 func codeOf(t *testing.T, err error) errcode.Code {
 	t.Helper()
 	var e *errcode.Error
@@ -112,7 +112,8 @@ func TestOpenReadsRanges(t *testing.T) {
 	s.open(t, s.all()) // the connection that was kept has ended
 }
 
-// Where a server names another address for the data, it is not connected to.
+// If a server names a different address for the data connection, the client does not connect to
+// that address.
 func TestDataComesFromTheServer(t *testing.T) {
 	s := newSite(t)
 	s.PasvHost = "192,0,2,1"

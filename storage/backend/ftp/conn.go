@@ -23,7 +23,7 @@ type conn struct {
 	account   account
 	transport *network.Transport
 	quirks    *quirks
-	// ctx is that of the current user of the connection.
+	// ctx is the context of the connection's current user.
 	ctx context.Context
 	// wire is the connection below TLS. Commands are written to out, and replies are read from in.
 	wire net.Conn
@@ -33,13 +33,13 @@ type conn struct {
 	dataTLS func() *tls.Config
 	// features is the reply to FEAT.
 	features reply
-	// home is the folder in which the login begins, "" if it is not known yet. away: the current
-	// folder is another.
+	// home is the login folder, or "" if it is not known yet. away is set while the current folder
+	// differs from home.
 	home string
 	away bool
-	// lost: the connection is of no more use.
+	// lost is set when the connection is no longer usable.
 	lost bool
-	// idle closes the connection if nobody takes it from the pool.
+	// idle closes the connection unless it is taken from the pool in time.
 	idle *time.Timer
 }
 
@@ -57,7 +57,7 @@ func (c *conn) within(ctx context.Context) (done func()) {
 	}
 }
 
-// withinTime is within for a timeout.
+// withinTime is like within, but adds a timeout.
 func (c *conn) withinTime(ctx context.Context, timeout time.Duration) (done func()) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	release := c.within(ctx)
@@ -116,7 +116,7 @@ func (c *conn) ask(command, argument string) (*reply, error) {
 	return c.final()
 }
 
-// expect sends a command and fails unless the reply is of a class.
+// expect sends a command and fails unless the reply is of the given class.
 func (c *conn) expect(class int, command, argument string) error {
 	r, err := c.ask(command, argument)
 	if err == nil && r.class() != class {
@@ -125,11 +125,11 @@ func (c *conn) expect(class int, command, argument string) error {
 	return err
 }
 
-// run sends a command and fails unless the server carries it out.
+// run sends a command and fails unless the server executes it.
 func (c *conn) run(command, argument string) error { return c.expect(completed, command, argument) }
 
-// optional sends a command that a transfer can do without. The command counts as not implemented if
-// it ends the connections to this server.
+// optional sends a command that a transfer does not require. The command is treated as not
+// implemented if it makes this server close connections.
 func (c *conn) optional(command, argument string) (*reply, error) {
 	if c.quirks.breaksOn(command) {
 		return nil, &reply{code: codeNotImplemented, lines: []string{command + " was not sent, because it ends the connection"}}
@@ -144,7 +144,7 @@ func (c *conn) optional(command, argument string) (*reply, error) {
 	return r, err
 }
 
-// ping fails if a kept connection has ended.
+// ping fails if an idle connection has been closed.
 func (c *conn) ping() error {
 	if err := c.run("NOOP", ""); !isRefusal(err) {
 		return err
@@ -152,18 +152,18 @@ func (c *conn) ping() error {
 	return nil
 }
 
-// inStep reports whether the connection works, and the next reply will be that to the next command.
+// inStep reports whether the connection works and the next reply will belong to the next command.
 func (c *conn) inStep() bool {
 	r, err := c.ask("NOOP", "")
 	c.lost = c.lost || err != nil || r.code != codeOK
 	return !c.lost
 }
 
-// timeArgument matches a name that MDTM would take for a time to set, followed by another name.
+// timeArgument matches a name that MDTM would interpret as a time to set, followed by another name.
 var timeArgument = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{8}\S* `) })
 
-// stat asks for the size and the modification time of a file. Refusal is the most telling negative
-// reply, which leaves that value unknown; err is any other failure.
+// stat requests the size and the modification time of a file. A negative reply leaves the value
+// unknown, and refusal is the most informative such reply. err is any other failure.
 func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
 	found = fileserver.UnknownFile
 	r, err := c.optional("SIZE", name)
@@ -230,7 +230,7 @@ func (c *conn) changeFolder(name string) error {
 	return err
 }
 
-// leave returns to the folder in which the login begins. A connection that cannot return is lost.
+// leave returns to the login folder. If that fails, the connection is marked as lost.
 func (c *conn) leave() {
 	if c.away && !c.lost {
 		c.lost = c.home == "" || c.run("CWD", c.home) != nil

@@ -28,8 +28,9 @@ type restartError struct{ error }
 
 func (e restartError) Unwrap() error { return e.error }
 
-// transfer opens a data connection and sends the command that uses it, for a file from an offset on.
-// An error with a reply is the refusal of REST or of that command. The caller calls finish.
+// transfer opens a data connection and sends the command that uses it, starting at an offset in the
+// file. An error that contains a reply means that the server refused REST or the command. The
+// caller must call finish.
 func (c *conn) transfer(command, argument string, offset int64) (*dataConn, error) {
 	wire, err := c.dialPassive()
 	if err != nil {
@@ -52,7 +53,7 @@ func (c *conn) start(data *dataConn, command, argument string, offset int64) (er
 		if _, err := c.optional("REST", strconv.FormatInt(offset, 10)); err != nil {
 			return err
 		}
-		// If the command fails, the offset may hold for the next file.
+		// If the command fails, the server may apply the offset to the next file.
 		defer func() { c.lost = c.lost || err != nil }()
 	}
 	if err := c.send(command, argument); err != nil {
@@ -107,7 +108,8 @@ func (c *conn) dialPort(ctx context.Context, command string) (net.Conn, error) {
 	return c.transport.DialBeside(ctx, c.account.network, c.wire, c.account.address, strconv.Itoa(port))
 }
 
-// passiveFailed keeps the refusal of a data connection from being taken for the refusal of a file.
+// passiveFailed converts the refusal of a data connection so that it is not mistaken for the
+// refusal of a file.
 func passiveFailed(err error) error {
 	switch class := codeOf(err) / 100; class {
 	case 0:
@@ -139,8 +141,9 @@ func (c *conn) finish(data *dataConn) (*reply, error) {
 	return r, err
 }
 
-// aborted returns the error for a transfer that the server has not confirmed. A permanent reply counts
-// only if no content was transferred: some servers send it when the network fails.
+// aborted returns the error for a transfer that the server has not confirmed. A permanent reply is
+// treated as permanent only if no content was transferred, because some servers send one when the
+// network fails.
 func aborted(err error, begun bool) error {
 	r, ok := errors.AsType[*reply](err)
 	switch {

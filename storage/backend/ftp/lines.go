@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// A lineParser parses one line of a listing, and reports whether it could. The entry of a line that
-// describes no entry of the folder has the name ".".
+// A lineParser parses one line of a listing, and reports whether it succeeded. A line that
+// describes no entry of the folder yields the name ".".
 type lineParser func(line string, now time.Time) (backend.Info, bool)
 
 var noEntry = backend.Info{Path: "."}

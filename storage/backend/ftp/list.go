@@ -39,11 +39,11 @@ type lister struct {
 	account account
 	// top is the listed folder.
 	top string
-	// noMLSD: the server refuses MLSD although it offers MLST.
+	// noMLSD is set if the server refuses MLSD although it offers MLST.
 	noMLSD bool
 }
 
-// readDir enters a folder and lists it. LIST with a path would take the path for a pattern, and
+// readDir changes to a folder and lists it. LIST with a path would treat the path as a pattern, and
 // many servers would report a missing folder as empty.
 func (l *lister) readDir(ctx context.Context, dir string, add func(backend.Info) error) error {
 	folder := l.top
@@ -78,7 +78,7 @@ func (l *lister) list(ctx context.Context, on *conn, add func(backend.Info) erro
 			return err
 		}
 	}
-	// Without -a many servers hide names that begin with a dot. Others take -a for a name.
+	// Without -a many servers hide names that begin with a dot. Other servers treat -a as a name.
 	lines, err := l.transfer(ctx, on, "LIST", "-a", parseLIST, add)
 	if lines == 0 && !on.lost && (err == nil || codeOf(err) != 0) {
 		_, err = l.transfer(ctx, on, "LIST", "", parseLIST, add)
@@ -105,8 +105,8 @@ func (l *lister) transfer(ctx context.Context, on *conn, command, argument strin
 	}
 	defer on.withinTime(ctx, confirmTimeout)()
 	confirmed, err := on.finish(data)
-	// vsftpd confirms the empty listing of a folder that it cannot read, and Pure-FTPd a listing that
-	// it has cut short.
+	// vsftpd reports success with an empty listing for a folder that it cannot read, and Pure-FTPd
+	// reports success for a truncated listing.
 	if err == nil && confirmed.mentions("failed to open directory", "output truncated") {
 		err = errcode.Errorf(errcode.ListFailed, "the server has not listed the whole folder (%v); check the folder's permissions", confirmed)
 	}
@@ -164,7 +164,7 @@ func readLines(r io.Reader, parse lineParser, add func(backend.Info) error) (lin
 	}
 }
 
-// listRefused says what a negative reply to a listing means.
+// listRefused returns the error for a negative reply to a listing command.
 func listRefused(err error) error {
 	switch code := codeOf(err); {
 	case code == 0:

@@ -65,7 +65,7 @@ func TestListWhereMLSDIsOfferedButRefused(t *testing.T) {
 	}
 }
 
-// FTP has one reply for both.
+// FTP uses the same reply for protected and for missing files.
 func TestRemoveTellsProtectedFromMissingFiles(t *testing.T) {
 	folder := t.TempDir()
 	backendtest.Folder(folder).Put(t, "open/f", nil, time.Now())

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// explicitPort is where TLS begins after a greeting.
+	// explicitPort is the port on which TLS begins after the greeting.
 	explicitPort = "21"
-	// codeLoggedIn as a greeting says that no login is needed.
+	// codeLoggedIn in a greeting means that no login is needed.
 	codeLoggedIn = 230
 	// codeInvalidLogin is a refused login, although its class is transient.
 	codeInvalidLogin = 430
@@ -29,7 +29,7 @@ const (
 	anonymousPassword = "anonymous@"
 )
 
-// account is what requests must have in common to share connections.
+// account holds the settings that requests must have in common to share connections.
 type account struct {
 	scheme string
 	// host has no port, address has one.
@@ -50,8 +50,8 @@ func (c *Client) accountFor(req backend.Request, u *url.URL) account {
 	return to
 }
 
-// connect connects to a server and logs in. An ftps URL does not say when TLS begins: at once,
-// unless the port is that of ftp or the server greets first.
+// connect connects to a server and logs in. An ftps URL does not specify when TLS begins, so TLS
+// begins immediately unless the port is the standard FTP port or the server sends a greeting first.
 func (c *Client) connect(ctx context.Context, to account) (on *conn, err error) {
 	err = c.transports[to.scheme].Logins.Connect(ctx, to, func() (err error) {
 		explicit := strings.HasSuffix(to.address, ":"+explicitPort)
@@ -165,8 +165,8 @@ func (c *conn) configure() error {
 	return c.setupFailed(err, "the server refuses to encrypt data connections")
 }
 
-// setupFailed returns the error for a reply that ends a new connection. Permanent describes a
-// permanent refusal. Other errors are returned as they are.
+// setupFailed returns the error for a reply that ends a new connection. The argument permanent
+// describes a permanent refusal. Other errors are returned unchanged.
 func (c *conn) setupFailed(err error, permanent string) error {
 	r, ok := errors.AsType[*reply](err)
 	if !ok {
@@ -178,8 +178,8 @@ func (c *conn) setupFailed(err error, permanent string) error {
 	return errcode.Errorf(errcode.Status, "%s: %v", permanent, c.withoutPassword(r))
 }
 
-// isBusy reports whether a reply is about the number of connections, for which many servers send the
-// code of a refused login.
+// isBusy reports whether a reply complains about the number of connections. Many servers use the
+// code of a refused login for this.
 func isBusy(r *reply) bool {
 	return r.mentions("too many", "maximum", "limit") && !r.mentions("fail", "attempt", "tries", "incorrect")
 }

@@ -11,8 +11,8 @@ import (
 // maxIdle is how many connections are kept for an account.
 const maxIdle = 16
 
-// command runs commands that may be repeated, on a kept connection or on a new one. If they
-// succeed, the caller gives the connection back.
+// command runs idempotent commands on an idle or a new connection. If they succeed, the caller must
+// return the connection to the pool.
 func (c *Client) command(ctx context.Context, to account, run func(*conn) error) (*conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()
@@ -26,7 +26,7 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 		}
 		done := on.within(ctx)
 		err = run(on)
-		// A kept connection may have ended meanwhile.
+		// An idle connection may have been closed in the meantime.
 		stale := kept && on.lost && !isRefusal(err)
 		if err != nil {
 			on.leave()
@@ -40,7 +40,7 @@ func (c *Client) command(ctx context.Context, to account, run func(*conn) error)
 	}
 }
 
-// take returns a connection that was kept, nil if there is none.
+// take returns an idle connection, or nil if there is none.
 func (c *Client) take(to account) *conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,7 +55,7 @@ func (c *Client) take(to account) *conn {
 	return nil
 }
 
-// give keeps a connection for the next file, if it is of use.
+// give returns a connection to the pool, if it is still usable.
 func (c *Client) give(on *conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +67,7 @@ func (c *Client) give(on *conn) {
 	c.idle[on.account] = append(c.idle[on.account], on)
 }
 
-// release returns a connection to the folder in which the login begins, and gives it back.
+// release changes back to the login folder and returns the connection to the pool.
 func (c *Client) release(ctx context.Context, on *conn) {
 	if on.away {
 		done := on.withinTime(ctx, closeTimeout)

@@ -6,14 +6,16 @@ import (
 )
 
 const (
-	// maxBreaks is how often a command may end a connection before it is left out.
+	// maxBreaks is how many times a command may end a connection before the command is omitted.
 	maxBreaks = 2
-	// quirksLifetime is how long quirks are remembered, and maxServers for how many servers.
+	// quirksLifetime is how long quirks are remembered. maxServers is the number of servers for
+	// which they are remembered.
 	quirksLifetime = time.Hour
 	maxServers     = 1024
 )
 
-// quirks is what the connections to one server have found out about it. It is safe for concurrent use.
+// quirks records the behavior that connections have observed on one server. It is safe for
+// concurrent use.
 type quirks struct {
 	since time.Time
 
@@ -21,7 +23,7 @@ type quirks struct {
 	// breaks counts how often a command has ended the connection; it is -1 once the command has had a
 	// reply.
 	breaks map[string]int
-	// pasvFirst: PASV has worked where EPSV has not.
+	// pasvFirst is set if PASV has worked after EPSV failed.
 	pasvFirst bool
 }
 

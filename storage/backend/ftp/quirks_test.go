@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// replace makes a server send other replies in place of those with certain codes, and to certain
+// replace makes a server substitute the replies that have certain codes or respond to certain
 // commands.
 func (s *site) replace(replies map[string]string) {
 	s.Refuse = func(command, _ string) string { return replies[command] }

@@ -52,8 +52,8 @@ func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
 	return errcode.Errorf(errcode.Status, "the server refuses to remove the folder: %v", err)
 }
 
-// lacks reports whether a listing shows that a file does not exist. FTP has one reply for files that
-// are missing and for files that are protected.
+// lacks reports whether a listing shows that a file does not exist. FTP uses the same reply for
+// missing and for protected files.
 func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bool {
 	at.URL = at.URL[:strings.LastIndexByte(at.URL, '/')+1]
 	other := func(path string) bool { return strings.TrimSuffix(path, "/") != name }

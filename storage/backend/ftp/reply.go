@@ -76,11 +76,11 @@ func codeOf(err error) int {
 // isRefusal reports whether the server has refused a command and keeps the connection.
 func isRefusal(err error) bool { return codeOf(err) != 0 && codeOf(err) != codeClosing }
 
-// isPermanent reports whether the server has refused a command for good.
+// isPermanent reports whether the server has refused a command permanently.
 func isPermanent(err error) bool { return codeOf(err)/100 == permanentFailure }
 
 // readReply reads the next reply. Like curl, it skips lines without a code before a reply, and lets
-// another code of the same class end a reply of several lines.
+// a different code of the same class end a multiline reply.
 func readReply(in *bufio.Reader) (*reply, error) {
 	r, line := &reply{}, []byte(nil)
 	for size := 0; ; {

@@ -23,10 +23,10 @@ const (
 	pollInterval = time.Second
 )
 
-// errNoResume says that a server has refused a command that continues a file.
+// errNoResume means that the server has refused a command that resumes a file.
 var errNoResume = errors.New("the server does not continue the file")
 
-// Send writes the content from byte from on, and gives the file its final name.
+// Send writes the content, starting at offset from, and gives the file its final name.
 func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	t, f := c.targetOf(d, d.Session.URL)
 	if f != nil {
@@ -44,7 +44,8 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	switch {
 	case !errors.Is(err, errNoResume):
 	case d.Outgoing.InPlace:
-		// FindSession has found only bytes of the source in the file, so nothing is lost by emptying it.
+		// FindSession has verified that the file contains only bytes of the source, so truncating
+		// it loses nothing.
 		w.from, w.appends, w.restart = 0, false, true
 		err = w.send(ctx)
 	default:
@@ -58,7 +59,7 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	switch {
 	case !f.Unknown, f.Err.Code == errcode.UploadIncomplete:
 	case f.Err.Code == errcode.SourceChanged:
-		// The upload ends here, and the file is its own. The first error is the one to report.
+		// The upload fails here, and it owns the file. The first error is the one to report.
 		_ = t.with(ctx, func(a *attempt) error { return a.run("DELE", t.path) })
 	default:
 		f.Err.Message += "; the server may have a part of the file under its name"
@@ -70,13 +71,13 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 type writer struct {
 	*target
 	progress upload.Progress
-	// from is the offset of the first byte; sent is that of the next one.
+	// from is the offset of the first byte; sent is the offset of the next byte.
 	from int64
 	sent atomic.Int64
-	// appends: the file is continued with APPE, not with REST and STOR. restart: an upload in place
-	// empties the file that it could not resume.
+	// appends means that the file is resumed with APPE, not with REST and STOR. restart means that
+	// an in-place upload truncates the file that it could not resume.
 	appends, restart bool
-	// started: the server has accepted the command that writes the file.
+	// started is set once the server has accepted the command that writes the file.
 	started bool
 }
 
@@ -195,8 +196,8 @@ func (w *writer) store(a *attempt, content io.Reader) error {
 	return err
 }
 
-// feed writes the content to a data connection. Broken is the error of that connection, err that of
-// the content.
+// feed writes the content to a data connection. broken is the error from that connection, and err
+// is the error from reading the content.
 func (w *writer) feed(a *attempt, data *dataConn, content io.Reader) (broken, err error) {
 	size := w.upload.Size
 	w.sent.Store(w.from)
@@ -224,8 +225,9 @@ func (w *writer) feed(a *attempt, data *dataConn, content io.Reader) (broken, er
 	return nil, nil
 }
 
-// shutDown ends the content of a TLS connection, and reads what the server has sent on it. Closing a
-// connection with unread session tickets would reset it, and the last bytes would be lost.
+// shutDown closes the write side of a TLS connection, and drains the data that the server has sent.
+// Closing a connection with unread session tickets would reset it, and the last bytes would be
+// lost.
 func shutDown(data *tls.Conn) error {
 	if err := data.Handshake(); err != nil { // an empty file has had none
 		return err
@@ -241,8 +243,8 @@ func shutDown(data *tls.Conn) error {
 	return nil
 }
 
-// abort drops both connections, the control connection first: a data connection that ends first
-// tells the server that the file is complete.
+// abort closes the control connection and then the data connection. In the opposite order the
+// server would consider the file complete.
 func (a *attempt) abort(data *dataConn) {
 	a.lost = true
 	_ = a.wire.Close()
@@ -250,8 +252,8 @@ func (a *attempt) abort(data *dataConn) {
 	_ = data.Close()
 }
 
-// poll reports the size of the file as progress, until stop is called. It needs a second connection,
-// and ends if the server refuses that.
+// poll reports the size of the file as progress, until stop is called. It needs a second
+// connection, and ends if the server refuses that connection.
 func (w *writer) poll(parent context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	ended := make(chan struct{})
@@ -317,7 +319,7 @@ func (w *writer) damaged(cause string) error {
 	return upload.StartOver("%s", cause)
 }
 
-// setTime gives the file the time of the source, if the server can.
+// setTime sets the file's time to the time of the source, if the server supports that.
 func (w *writer) setTime(a *attempt) error {
 	modified := w.upload.Outgoing.SourcePin.Modified
 	if modified.IsZero() || !a.features.offers("MFMT") {

@@ -22,8 +22,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// TestServers reads from vsftpd and ProFTPD, which want the session of the control
-// connection for data.
+// TestServers reads from vsftpd and ProFTPD, which require data connections to resume the TLS
+// session of the control connection.
 func TestServers(t *testing.T) {
 	s := newSite(t)
 	dir := filepath.Dir(s.path)
@@ -84,7 +84,7 @@ anon_world_readable_only=NO
 	})
 }
 
-// sesame is the hash of that password.
+// sesame is the hash of the password "sesame".
 const sesame = "$5$9vDT4KWQ6XAFDYrj$t2uuY/NAjnU/NWFkw5E00OLKsHQTLanokHJD7aSe9W."
 
 func proftpd(t *testing.T, dir, more string) (addr string) {
@@ -92,7 +92,7 @@ func proftpd(t *testing.T, dir, more string) (addr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The password is that of the site.
+	// The password is the site's password.
 	users := write0(t, fmt.Sprintf("bob:%s:%s:%s::%s:/bin/sh\n", sesame, us.Uid, us.Gid, dir))
 	return backendtest.Serve(t, "proftpd", func(port string) []string {
 		return []string{"-n", "-c", write0(t, fmt.Sprintf(`%[4]s
@@ -116,7 +116,7 @@ RootLogin on
 	})
 }
 
-// write0 writes a configuration that nobody else may read.
+// write0 writes a configuration file that only its owner may read.
 func write0(t *testing.T, text string) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "conf")
@@ -124,7 +124,7 @@ func write0(t *testing.T, text string) (path string) {
 	return path
 }
 
-// newCertificate writes one for this machine, with its key, to tls.pem.
+// newCertificate writes a certificate for this machine, with its key, to tls.pem.
 func newCertificate(t *testing.T, dir string) string {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

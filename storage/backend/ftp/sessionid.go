@@ -47,8 +47,8 @@ func (h *handshakeRecord) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// resumeByID returns a function that makes the configuration for one connection that resumes the
-// recorded session, or nil if the session cannot be resumed.
+// resumeByID returns a function that creates the configuration for one connection that resumes the
+// recorded session. It returns nil if the session cannot be resumed.
 func (h *handshakeRecord) resumeByID(base *tls.Config, state tls.ConnectionState) func() *tls.Config {
 	id, extended := parseServerHello(h.received)
 	logged := strings.Fields(h.keyLog.String())
@@ -72,8 +72,8 @@ func (h *handshakeRecord) resumeByID(base *tls.Config, state tls.ConnectionState
 	}
 }
 
-// parseServerHello returns the session ID in the first bytes of a server, nil if there is none, and
-// whether the session has an extended master secret (RFC 7627).
+// parseServerHello returns the session ID from the first bytes that a server sent, or nil if there
+// is none, and whether the session has an extended master secret (RFC 7627).
 func parseServerHello(received cryptobyte.String) (id []byte, extended bool) {
 	const version, length, random, cipherSuite, compression = 2, 2, 32, 2, 1
 	var record, message uint8

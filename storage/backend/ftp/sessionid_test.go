@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestResumeByID checks the details of crypto/tls that resumption by ID relies on. TestServers has
-// ProFTPD accept the session.
+// TestResumeByID checks the details of crypto/tls that resumption by ID relies on. TestServers
+// checks that ProFTPD accepts the session.
 func TestResumeByID(t *testing.T) {
 	server := httptest.NewUnstartedServer(nil)
 	server.TLS = &tls.Config{MaxVersion: tls.VersionTLS12, SessionTicketsDisabled: true}
@@ -57,7 +57,7 @@ func serverHello(id []byte) []byte {
 	return append([]byte{recordHandshake, 3, 3, 0, byte(len(hello) + 4), typeServerHello, 0, 0, byte(len(hello))}, hello...)
 }
 
-// firstWrite is a connection that keeps what is written, and fails.
+// firstWrite is a connection that records the first write and then fails.
 type firstWrite struct {
 	net.Conn
 	bytes []byte

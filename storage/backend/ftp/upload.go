@@ -155,7 +155,8 @@ type attempt struct {
 	timer *time.Timer
 }
 
-// with calls do with a connection, which do may use for as long as it extends the timer.
+// with calls do with a connection. The function do may use the connection for as long as it keeps
+// extending the timer.
 func (t *target) with(parent context.Context, do func(*attempt) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
@@ -178,7 +179,7 @@ func (t *target) with(parent context.Context, do func(*attempt) error) error {
 	return err
 }
 
-// connection returns a connection that works. One that was kept may have ended meanwhile.
+// connection returns a working connection. An idle connection may have been closed in the meantime.
 func (t *target) connection(ctx context.Context) (*conn, error) {
 	for on := t.client.take(t.account); on != nil; on = t.client.take(t.account) {
 		done := on.within(ctx)
@@ -191,7 +192,7 @@ func (t *target) connection(ctx context.Context) (*conn, error) {
 	return t.client.connect(ctx, t.account)
 }
 
-// openData is transfer for a data connection that ends with the attempt.
+// openData is like transfer, but the data connection ends with the attempt.
 func (a *attempt) openData(command, argument string, offset int64) (*dataConn, error) {
 	data, err := a.transfer(command, argument, offset)
 	if err == nil {
@@ -200,20 +201,21 @@ func (a *attempt) openData(command, argument string, offset int64) (*dataConn, e
 	return data, err
 }
 
-// allow gives the server d from now on.
+// allow resets the server's timeout to d.
 func (a *attempt) allow(d time.Duration) { a.timer.Reset(d) }
 
 // config returns the timeouts of the client.
 func (a *attempt) config() network.Config { return a.transport.Config() }
 
-// entry is what a server reports of a path. Both flags are false if it refuses to tell.
+// entry holds the server's information about a path. Both flags are false if the server refuses to
+// give any.
 type entry struct {
 	exists, missing bool
 	// size is negative if it is unknown.
 	size int64
 }
 
-// lookup asks for a file with SIZE, MDTM or NLST, whichever the server allows. Code 550 means either
+// lookup queries a file with SIZE, MDTM or NLST, whichever the server allows. Code 550 means either
 // that there is no such file or that the command is forbidden.
 func (a *attempt) lookup(name string) (entry, error) {
 	a.allow(openTimeout)
@@ -293,8 +295,8 @@ func (a *attempt) findPartial() (upload.Found, error) {
 	return upload.Found{Offset: there.size}, err
 }
 
-// findRenamed decides about an upload whose temporary file does not exist: the file was not created
-// yet, or was removed, or the reply to its rename was lost.
+// findRenamed determines the state of an upload whose temporary file does not exist. The file was
+// not created yet, or was removed, or the reply to its rename was lost.
 func (a *attempt) findRenamed() (upload.Found, error) {
 	d := a.upload
 	there, err := a.lookup(a.path)
@@ -307,7 +309,8 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	case there.size != d.Size, d.Replace && d.Session.Offset == 0:
 		return upload.Found{}, nil
 	}
-	// The size does not tell the content from a file that it was to replace.
+	// The size alone does not distinguish the uploaded content from the file that it was meant to
+	// replace.
 	read, err := a.readBack(a.path, 0, d.Size)
 	if err != nil || read == differs || read == unreadable && (d.Replace || !closed) {
 		return upload.Found{}, err
@@ -316,8 +319,8 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	return upload.Found{Answer: upload.FileAnswer(d)}, nil
 }
 
-// findInPlace examines the destination after an attempt that may have written it. All of it is read
-// back, because the name may belong to another file by now.
+// findInPlace examines the destination after an attempt that may have written it. The whole file is
+// read back, because the name may belong to a different file by now.
 func (a *attempt) findInPlace() (upload.Found, error) {
 	d := a.upload
 	there, err := a.lookup(a.path)
@@ -328,7 +331,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case err == nil && there.size >= 0:
 		read, err = a.readBack(a.path, 0, there.size)
 	}
-	// Nothing was taken away from a file that is still there, unless it is complete and unreadable.
+	// A file that is still there has not been picked up from the server, unless it is complete and
+	// unreadable.
 	remains := read == differs || there.exists && 0 <= there.size && there.size < d.Size
 	switch {
 	case err != nil:
@@ -354,7 +358,7 @@ const (
 	differs
 )
 
-// readBack compares the bytes from offset from up to offset to of a file with the source.
+// readBack compares the range [from, to) of a file with the source.
 func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	if from == to {
 		return equal, nil

@@ -1,9 +1,9 @@
-// Package hf is the backend of the Hugging Face Hub and its mirrors, for hf:// URLs. It only reads.
+// Package hf is the read-only backend for the Hugging Face Hub and its mirrors, for hf:// URLs.
 //
 // Files come from /ID/resolve/REVISION/PATH, which may redirect to a CDN. The version of a file is
-// its hash in the repository, whatever the CDN calls it: the SHA-256 of a file in LFS, and the Git
-// blob hash of any other. A validator also names its commit, so that later ranges do not depend on
-// a branch that moves.
+// its hash in the repository, regardless of the version that the CDN reports: the SHA-256 for a
+// file in LFS, and the Git blob hash for any other file. A validator also names its commit, so that
+// later ranges do not depend on a branch that moves.
 package hf
 
 import (
@@ -114,7 +114,7 @@ func (c *Client) open(ctx context.Context, req backend.Request, file locator.Rep
 	return r, nil
 }
 
-// identify replaces what a CDN says about a file with what the hub says.
+// identify replaces the CDN's description of a file with the hub's description.
 func (c *Client) identify(ctx context.Context, at backend.Location, file locator.RepoPath, r *backend.Response, header http.Header) *errcode.Error {
 	commit := header.Get("X-Repo-Commit")
 	if !isCommit(commit) {
@@ -168,8 +168,8 @@ func revisionOf(p locator.RepoPath) string {
 
 func escape(path string) string { return locator.BelowURL("", path) }
 
-// request returns a request for a path of the hub. A login of the location takes precedence over the
-// configured token. Package web sends neither to another origin.
+// request returns a request for a path of the hub. A login of the location takes precedence over
+// the configured token. Package web sends neither to a different origin.
 func (c *Client) request(at backend.Location, path string) (backend.Request, *errcode.Error) {
 	endpoint, e := c.config.endpoint()
 	if e != nil {
@@ -187,8 +187,8 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 	return at.Request(), nil
 }
 
-// send makes a request about a repository. It also returns the headers of the hub's own responses,
-// of which later ones take precedence.
+// send makes a request about a repository. It also returns the headers of the hub's own responses;
+// later responses take precedence.
 func (c *Client) send(ctx context.Context, req backend.Request, about locator.RepoPath) (*backend.Response, http.Header, *errcode.Error) {
 	all, lastStatus := http.Header{}, 0
 	r, err := c.web.OpenObserved(ctx, req, func(status int, header http.Header) {

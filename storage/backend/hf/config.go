@@ -12,12 +12,13 @@ import (
 
 const defaultEndpoint = "https://huggingface.co"
 
-// Config says which hub a Client reads, and as whom. With the zero value all requests fail
-// temporarily, so that a transfer waits for the command that has its settings.
+// Config specifies the hub that a Client reads and the credentials that it uses. With the zero
+// value all requests fail temporarily, so that a transfer waits for the command that has its
+// settings.
 type Config struct {
 	// Endpoint is the URL of the hub. Token is secret, and may be empty.
 	Endpoint, Token string
-	// Shared means that the token does not belong to whoever makes a request.
+	// Shared means that the token does not belong to the user who makes the request.
 	Shared bool
 }
 

@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// explain returns the error for a refusal of the hub. Only a missing entry is source.not_found: a
-// repository that has become invisible must not pass for files that were deleted. The hub's own
-// message is not shown, because a server could repeat the token in it.
+// explain returns the error for a request that the hub refused. Only a missing entry is
+// source.not_found, because a repository that has become invisible must not be mistaken for deleted
+// files. The hub's own message is not shown, because a server could repeat the token in it.
 func explain(refusal *errcode.Error, header http.Header, p locator.RepoPath, hasToken bool) *errcode.Error {
 	e := *refusal
 	set := func(code errcode.Code, format string, args ...any) {
@@ -46,7 +46,7 @@ func explain(refusal *errcode.Error, header http.Header, p locator.RepoPath, has
 	return &e
 }
 
-// notHub returns the error for a response that lacks what a hub sends.
+// notHub returns the error for a response that lacks something that a hub always sends.
 func notHub(what string) *errcode.Error {
 	return errcode.Errorf(errcode.Status, "%s; check that HF_ENDPOINT names a Hugging Face hub", what)
 }

@@ -21,7 +21,7 @@ import (
 const (
 	// maxPage bounds a response of the API, in bytes. A page of 1,000 entries has about 300 KB.
 	maxPage = 32 << 20
-	// attempts is how often a page is requested if the errors are transient.
+	// attempts is how many times a page is requested if the errors are transient.
 	attempts   = 3
 	retryDelay = 200 * time.Millisecond
 	// maxWait is the window of the hub's rate limits. A listing waits that long, because a listing
@@ -91,7 +91,7 @@ type treeEntry struct {
 	// Path is relative to the repository.
 	Path string `json:"path"`
 	Size *int64 `json:"size"`
-	// OID is the Git hash. Of a file in LFS it is that of the pointer.
+	// OID is the Git hash. For a file in LFS it is the hash of the pointer file.
 	OID string `json:"oid"`
 	LFS *struct {
 		OID string `json:"oid"`
@@ -121,7 +121,8 @@ func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	return info, nil
 }
 
-// readTree calls each for the entries of a folder, in the hub's order, until each returns false.
+// readTree calls the function each for every entry of a folder, in the hub's order, until the
+// function returns false.
 func (c *Client) readTree(ctx context.Context, at backend.Location, dir locator.RepoPath, recursive bool, each func(backend.Info) bool) *errcode.Error {
 	route, prefix, query := "/tree/"+revisionOf(dir), "", "recursive=false"
 	if folder := strings.TrimSuffix(dir.Path, "/"); folder != "" {
@@ -160,8 +161,8 @@ var (
 	nextLink = regexp.MustCompile(`(?i)\brel\s*=\s*"?next\b`)
 )
 
-// nextQuery returns the query of the next page (RFC 8288), or "" after the last page. The rest of the
-// link is ignored, because mirrors pass on links to the hub that they copy.
+// nextQuery returns the query of the next page (RFC 8288), or "" after the last page. The rest of
+// the link is ignored, because mirrors forward links that point to the original hub.
 func nextQuery(header http.Header) (string, *errcode.Error) {
 	for _, m := range link.FindAllStringSubmatch(strings.Join(header.Values("Link"), ","), -1) {
 		if !nextLink.MatchString(m[2]) {

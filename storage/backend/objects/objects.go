@@ -112,7 +112,7 @@ func responseFor(req backend.Request, info storage.ObjectInfo) *backend.Response
 		headers = slices.Insert(headers, 0, remote.Header{Name: "Etag", Value: v.ETag})
 	}
 	r := &backend.Response{
-		// The released API reports status 200 and these headers for a file or object that was read.
+		// The released API reports status 200 and these headers after reading a file or object.
 		Shown:     remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
 		ModTime: info.ModTime, ContentType: contentType(req, info),

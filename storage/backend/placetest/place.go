@@ -26,20 +26,21 @@ import (
 
 // Place is a folder that is a source or a destination.
 type Place struct {
-	// Kind is the scheme. URL is that of the folder, with the login and with a slash at the end.
+	// Kind is the scheme. URL is the folder's URL, with the login and a trailing slash.
 	Kind, URL string
 	// Flags are the options of godwit cp that the place needs.
 	Flags []string
-	// Put stores a file that was last modified long ago. Only sources have it.
+	// Put stores a file with an old modification time. It is set only for sources.
 	Put func(name string, content []byte)
-	// Get returns a file, nil if there is none. Only destinations have it.
+	// Get returns a file's content, or nil if there is no such file. It is set only for
+	// destinations.
 	Get func(name string) []byte
 	// Folder has the files of a local place or a file server.
 	Folder string
 }
 
-// Sources starts one source of each kind; the local one is in a folder. The S3 source is on a server
-// of its own.
+// Sources starts one source of each kind. The local source is in folder, and the S3 source has its
+// own server.
 func Sources(t *testing.T, folder string) []Place {
 	t.Helper()
 	web, fake := inFolder(t, "http", t.TempDir()), s3test.NewFake(t)
@@ -49,8 +50,8 @@ func Sources(t *testing.T, folder string) []Place {
 	return append(fileServers(t, folder, "source"), bucket, web)
 }
 
-// Destinations starts one destination of each kind; the local one is in a folder, and the one in S3
-// on a server.
+// Destinations starts one destination of each kind. The local destination is in folder, and the S3
+// destination is on the server fake.
 func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 	t.Helper()
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
@@ -63,7 +64,8 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 	return append(fileServers(t, folder, "dest"), bucket, web)
 }
 
-// fileServers starts the places that have real folders. End starts the names of their flags.
+// fileServers starts the places that have real folders. The argument end is the prefix of their
+// flag names.
 func fileServers(t *testing.T, folder, end string) []Place {
 	t.Helper()
 	local, secure, plain, dav := inFolder(t, "file", folder), inFolder(t, "sftp", t.TempDir()), inFolder(t, "ftp", t.TempDir()), inFolder(t, "webdav", t.TempDir())

@@ -13,22 +13,23 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Config says how a driver reaches the servers of accounts.
+// Config specifies how a driver reaches the servers of accounts.
 type Config struct {
 	// Store has the settings of the service or the command.
 	Store *s3.Objects
 	// Remotes has the access keys of remotes.
 	Remotes backend.Remotes
-	// Personal means that the credentials and profiles of Store belong to whoever names an endpoint.
-	// Otherwise they are never used at such an endpoint, and Dial makes the connections to it.
+	// Personal means that the credentials and profiles of Store belong to the user who names an
+	// endpoint. Otherwise they are never used at a user-named endpoint, and Dial opens the
+	// connections to that endpoint.
 	Personal bool
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
 	// NoIdentity means that the credentials of Store are never used.
 	NoIdentity bool
 }
 
-// Driver returns a driver that uses the server and the credentials of a location's account, and else
-// those of the configured store.
+// Driver returns a driver that uses the server and the credentials of a location's account, and
+// falls back to those of the configured store.
 func Driver(cfg Config) backend.Driver {
 	d := &driver{cfg: cfg, accounts: map[accountKey]*Backend{}}
 	configured := New(cfg.Store)
@@ -53,7 +54,7 @@ type driver struct {
 	accounts map[accountKey]*Backend
 }
 
-// accountKey has all that distinguishes the stores of accounts.
+// accountKey holds all the settings that distinguish the stores of different accounts.
 type accountKey struct {
 	account     remote.Account
 	site        string
@@ -124,7 +125,7 @@ func (d *driver) keysOf(name, recipient string) aws.Finder {
 			e := backend.AsError(err)
 			return aws.Credentials{}, &aws.CredentialsError{Message: e.Message, Temporary: e.Code.Class() == errcode.Transient}
 		case r.Recipient() != recipient || r.Secret.AccessKeyID == "":
-			// The next attempt uses the remote as it is now, or reports why it cannot.
+			// The next attempt uses the changed remote, or reports why it cannot.
 			return aws.Credentials{}, &aws.CredentialsError{Message: "remote " + name + " was changed", Temporary: true}
 		}
 		s := r.Secret

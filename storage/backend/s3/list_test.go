@@ -27,7 +27,7 @@ func TestListingsOfOddServers(t *testing.T) {
 		return truncated + "<NextContinuationToken>" + token + "</NextContinuationToken>"
 	}
 	for name, tc := range map[string]struct {
-		// pages are by continuation token or marker.
+		// pages is keyed by continuation token or marker.
 		pages map[string]string
 		want  string
 	}{

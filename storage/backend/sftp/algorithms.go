@@ -14,14 +14,15 @@ import (
 
 // algorithmKind is one of the lists that client and server negotiate.
 type algorithmKind struct {
-	// name is what the library calls the kind, and keyword the directive of ssh_config that sets it.
+	// name is the library's name for the kind, and keyword is the ssh_config directive that sets
+	// it.
 	name, keyword string
 	// defaults are offered in this order. Old algorithms are offered on request.
 	defaults, old []string
 }
 
-// The first host key is the one whose fingerprint OpenSSH shows. The last key exchange and the last
-// MAC are a last resort that curl offers too.
+// The first host key algorithm is the one whose fingerprint OpenSSH shows. The last key exchange
+// and the last MAC are a last resort that curl offers too.
 var (
 	hostKeyKind = algorithmKind{"host key", "HostKeyAlgorithms", union([]string{
 		ssh.CertAlgoED25519v01, ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512,
@@ -63,7 +64,7 @@ func (h *hop) algorithms() (*ssh.ClientConfig, error) {
 }
 
 // offer applies a setting to the defaults: "+" appends, "^" prepends, "-" removes, and a plain list
-// replaces them. Algorithms that the library lacks are left out.
+// replaces them. Algorithms that the library lacks are omitted.
 func (k algorithmKind) offer(setting string) []string {
 	var named []string
 	for pattern := range strings.SplitSeq(strings.TrimLeft(setting, "+^-"), ",") {
@@ -105,7 +106,7 @@ func explainAlgorithms(err error) error {
 		name, advice, listAlgorithms(failed.RequestedAlgorithms), listAlgorithms(failed.SupportedAlgorithms))
 }
 
-// listAlgorithms leaves out the names that announce extensions of the protocol.
+// listAlgorithms omits the names that announce protocol extensions.
 func listAlgorithms(names []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return strings.HasPrefix(name, "ext-info-") || strings.HasPrefix(name, "kex-strict-") || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })

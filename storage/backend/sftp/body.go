@@ -12,10 +12,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// drainTimeout is how long closing a file waits for the responses that are under way.
+// drainTimeout is how long closing a file waits for outstanding responses.
 const drainTimeout = time.Second
 
-// body reads a file from an offset on, with several requests under way at any time. It implements
+// body reads a file, starting at an offset, and keeps several requests in flight. It implements
 // fileserver.FileStream.
 type body struct {
 	// ctx bounds the reading.
@@ -23,24 +23,26 @@ type body struct {
 	client *Client
 	*handle
 	info fileserver.File
-	// retain: Close keeps the file open for further ranges.
+	// retain makes Close keep the file open for further ranges.
 	retain bool
-	// at is the next byte to deliver, next the next byte to request. Requests stop at horizon, the
-	// end of the range. With toEnd one more block is requested there, to find the end of the file.
+	// at is the next byte to deliver, and next is the next byte to request. Requests stop at
+	// horizon, the end of the range. If toEnd is set, one more block is requested there to find the
+	// end of the file.
 	at, next, horizon int64
 	toEnd             bool
-	// rest is what is left of block, the one being delivered; err follows it.
+	// block is the block being delivered, and rest is its undelivered part. err is returned after
+	// rest.
 	block *[]byte
 	rest  []byte
 	err   error
-	// pending are the requests under way, in order.
+	// pending holds the requests in flight, in order.
 	pending []*read
-	// aborted is closed when nobody waits for responses any more.
+	// aborted is closed when the responses are no longer needed.
 	aborted chan struct{}
 	once    sync.Once
 }
 
-// read is the request for a block. Size is valid once done has delivered.
+// read is the request for a block. size is valid after a receive from done.
 type read struct {
 	block *[]byte
 	size  int
@@ -96,7 +98,8 @@ func isEnd(err error) bool {
 	return err == io.EOF //nolint:errorlint // see above
 }
 
-// confirmEarlyEnd asks again for the byte at which a file has ended before its reported size.
+// confirmEarlyEnd handles a file that ended before its reported size, by requesting the byte at
+// that offset again.
 func (b *body) confirmEarlyEnd() error {
 	at := b.at
 	err := within(b.ctx, func() error {

@@ -1,12 +1,12 @@
-// Package sftp reads files from SFTP servers, and writes them there.
+// Package sftp reads and writes files on SFTP servers.
 //
-// [Client] has the methods of web.Client for downloads and of protocol.Client for uploads.
-// Size and modification time are all that tells one version of a file from another; both are
-// compared when a file is opened and again after its last byte. A file ends where the server
-// reports its end, whatever size it has reported.
+// [Client] has the methods of web.Client for downloads and of protocol.Client for uploads. Only
+// size and modification time distinguish the versions of a file; both are compared when a file is
+// opened and again after its last byte. A file ends where the server reports its end, regardless of
+// the reported size.
 //
-// A server's host key must be pinned by the request or be in a known_hosts file. There is
-// no way to accept any key.
+// A server's host key must be pinned by the request or be in a known_hosts file. There is no option
+// to accept arbitrary keys.
 package sftp
 
 import (
@@ -36,11 +36,11 @@ const openTimeout = time.Minute
 type Config struct {
 	// Endpoint has policy, proxies and time-outs.
 	Endpoint network.Config
-	// KnownHosts are files in the format of OpenSSH, read anew for each connection. Those
-	// that do not exist are left out.
+	// KnownHosts lists files in OpenSSH format, which are read again for each connection. Missing
+	// files are ignored.
 	KnownHosts []string
-	// User logs in where a URL names nobody. Keys are files with private keys, and Agent is
-	// the socket of an agent, for requests that bring no key. All may be empty.
+	// User is the login name for URLs without a user. Keys lists private key files, and Agent is
+	// the socket of an agent; both apply to requests without a key. All may be empty.
 	User  string
 	Keys  []string
 	Agent string
@@ -56,8 +56,8 @@ type Client struct {
 	transport *network.Transport
 
 	mu sync.Mutex // guards what follows
-	// idle are the sessions that are kept, links all connections. Turns, by address, are
-	// held while a connection is made.
+	// idle holds the idle sessions, and links holds all connections. turns, keyed by address, has
+	// the semaphores that are held while a connection is opened.
 	idle  map[account][]*session
 	links map[account][]*link
 	turns map[string]chan struct{}
@@ -69,7 +69,7 @@ type Client struct {
 	retained map[download][]*handle
 }
 
-// New makes a Client.
+// New returns a new Client.
 func New(config Config) *Client {
 	return &Client{
 		config: config, transport: network.NewTransport(config.Endpoint, "sftp"),
@@ -83,7 +83,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 	return backend.StatByHead(ctx, c, at)
 }
 
-// Open asks for a range of a file. Errors are *errcode.Error. Ctx also bounds reading
+// Open requests a range of a file. Errors are of type *errcode.Error. ctx also applies to reading
 // the body, which the caller closes.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
@@ -105,12 +105,12 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return r, nil
 }
 
-// pathOf is the path on the server. As in curl, one that begins with /~/ is in the home
-// folder, where a session begins.
+// pathOf returns the path on the server. As in curl, a path that begins with /~/ is relative to the
+// home folder, where a session begins.
 func pathOf(u *url.URL) string { return strings.TrimPrefix(u.Path, "/~/") }
 
-// inSession runs a request in a session, and returns the session if the request succeeds. A session
-// that was kept may have ended meanwhile.
+// inSession runs a request in a session, and returns the session if the request succeeds. An idle
+// session may have ended in the meantime.
 func (c *Client) inSession(ctx context.Context, to account, request func(*session) error) (*session, error) {
 	for {
 		s, kept, err := c.session(ctx, to)
@@ -163,7 +163,7 @@ func (c *Client) head(ctx context.Context, req backend.Request, file download) (
 	return r, nil
 }
 
-// get opens a range of a file. Soon bounds the opening, ctx the reading.
+// get opens a range of a file. The context soon applies to opening, and ctx to reading.
 func (c *Client) get(ctx, soon context.Context, req backend.Request, file download, host string) (*backend.Response, error) {
 	h, info, err := c.openFile(soon, file)
 	if err != nil {
@@ -214,7 +214,7 @@ func (c *Client) openFile(ctx context.Context, file download) (*handle, fileserv
 	return h, info, nil
 }
 
-// refused says why a server does not let a file be read.
+// refused returns the error for a file that the server refuses to read.
 func refused(err error, path string) error {
 	var status *sftp.StatusError
 	switch {

@@ -75,7 +75,7 @@ func (s *site) all() backend.Request {
 	}
 }
 
-// readAll must succeed.
+// readAll reads a file, and fails the test on an error.
 func readAll(t *testing.T, c *sftp.Client, req backend.Request) []byte {
 	t.Helper()
 	r, err := c.Open(t.Context(), req)
@@ -90,7 +90,7 @@ func readAll(t *testing.T, c *sftp.Client, req backend.Request) []byte {
 	return got
 }
 
-// codeOf is the code of an error that must be there.
+// codeOf returns the code of err, and fails the test if there is no error.
 func codeOf(t *testing.T, err error) errcode.Code {
 	t.Helper()
 	var e *errcode.Error

@@ -61,7 +61,7 @@ type connection struct {
 	network remote.Network
 	// noPassword logs in with keys.
 	noPassword bool
-	// code is that of the expected error, whose message contains says.
+	// code is the code of the expected error. The error's message must contain the field says.
 	code errcode.Code
 	says []string
 }

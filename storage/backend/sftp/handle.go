@@ -60,7 +60,7 @@ func describe(info fs.FileInfo) (fileserver.File, error) {
 	return found, nil
 }
 
-// closeFile closes a file. Its session is used again if the responses under way arrive soon.
+// closeFile closes a file. Its session is reused if the outstanding responses arrive soon.
 func (c *Client) closeFile(ctx context.Context, h *handle) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()

@@ -11,19 +11,20 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// maxPinnedTypes is the limit for the servers whose pinned type of key is remembered.
+// maxPinnedTypes limits the number of servers whose pinned key type is remembered.
 const maxPinnedTypes = 1024
 
-// verifier checks the host key of one server: against the fingerprints of the request if it has some,
-// and against the files of known hosts otherwise. Either is enough for a jump host.
+// verifier checks the host key of one server against the request's fingerprints, if there are any,
+// and otherwise against the known_hosts files. For a jump host, a match in either is enough.
 type verifier struct {
 	client *Client
 	hop    hop
-	// known is nil if only the fingerprints count.
+	// known is nil if only the fingerprints are checked.
 	known *knownHosts
 	// algorithms are those to offer in the next handshake.
 	algorithms []string
-	// refused are the keys that have none of the fingerprints, and reason is the error for the first.
+	// refused holds the keys that match no fingerprint, and reason is the error for the first of
+	// them.
 	refused []ssh.PublicKey
 	reason  error
 }
@@ -45,7 +46,7 @@ func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error
 		preferred = []string{keyType}
 	}
 	c.mu.Unlock()
-	// A server may have keys that are not known, and shows the first that is offered.
+	// A server may have unknown keys too, and presents the key for the first algorithm offered.
 	var certificates, first, others []string
 	for _, algorithm := range algorithms {
 		switch {
@@ -118,8 +119,9 @@ func (c *Client) rememberPinnedType(server, keyType string) {
 	c.pinnedTypes[server] = keyType
 }
 
-// explain reports whether a failed handshake is to be repeated, and returns its error otherwise. A
-// fingerprint does not tell the type of its key, so the server is asked for each type in turn.
+// explain reports whether a failed handshake should be retried, and otherwise returns its error. A
+// fingerprint does not reveal the type of its key, so each type is requested from the server in
+// turn.
 func (v *verifier) explain(err error) (again bool, _ error) {
 	_, exhausted := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 	if errors.Is(err, errNotPinned) {

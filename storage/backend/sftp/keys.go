@@ -19,17 +19,17 @@ import (
 // attempts, six by default, so the keys that the user has named come first.
 type keyring struct {
 	signers []ssh.Signer
-	// notes say why keys cannot be used.
+	// notes explain why keys cannot be used.
 	notes []string
 }
 
-// namedKey is a key with where it comes from.
+// namedKey is a key together with its origin.
 type namedKey struct {
 	sshkey.Key
 	name string
 }
 
-// findKeys returns the keys for a server. Those of the agent can sign until ctx ends.
+// findKeys returns the keys for a server. The agent's keys can sign until ctx ends.
 func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	r := &keyring{}
 	var named, defaults []namedKey
@@ -61,7 +61,7 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	for _, key := range named {
 		r.addKey(key, all, agent)
 	}
-	// As for ssh, the default files come after the agent, unless the agent has their keys.
+	// As in ssh, the default files come after the agent, unless the agent has their keys.
 	for _, key := range defaults {
 		if slices.ContainsFunc(agent, func(s ssh.Signer) bool { return sshkey.Same(s.PublicKey(), key.Public) }) {
 			r.addKey(key, all, agent)
@@ -95,8 +95,7 @@ func (r *keyring) read(files, optional []string) (keys []namedKey) {
 	return keys
 }
 
-// addKey adds the certificates of a key and the key itself, if its private key is among all or in the
-// agent.
+// addKey adds a key and its certificates, if the private key is in the slice all or in the agent.
 func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	var signer ssh.Signer
 	var certified []ssh.Signer

@@ -13,14 +13,14 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// knownHosts is what the files of known hosts say about one server.
+// knownHosts holds the known_hosts entries for one server.
 type knownHosts struct {
 	files []string
 	check ssh.HostKeyCallback
-	// addresses name the server in the files. As for ssh, lines without a port count for a server on
-	// another port if there is no key for that port.
+	// addresses name the server in the files. As in ssh, lines without a port also apply to a
+	// server on a different port if there is no key for that port.
 	addresses []string
-	// keys are those of the first address, and types those of all addresses.
+	// keys holds the keys of the first address, and types holds the key types of all addresses.
 	keys  []knownhosts.KnownKey
 	types []string
 	// hasAuthority means that a @cert-authority line applies.
@@ -63,7 +63,8 @@ func readKnownHosts(files []string, h hop) (*knownHosts, error) {
 	return k, nil
 }
 
-// isAuthority reports whether a key is that of a @cert-authority line, which the library does not tell.
+// isAuthority reports whether a key comes from a @cert-authority line, which the library does not
+// expose.
 func isAuthority(key knownhosts.KnownKey) bool {
 	text, _ := os.ReadFile(key.Filename) // it was just read
 	lines := strings.Split(string(text), "\n")
@@ -92,8 +93,8 @@ func (k *knownHosts) verify(key ssh.PublicKey) error {
 	return k.refusal(plain, certified, invalid)
 }
 
-// refusal says what to do about a key that is not accepted. Invalid is the defect of a certificate from
-// a known CA, or nil.
+// refusal returns the error for a rejected key, with advice for the user. invalid is the defect of
+// a certificate from a known CA, or nil.
 func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) error {
 	fingerprint, problem := ssh.FingerprintSHA256(key), "the server's host key is not known"
 	switch {
@@ -116,7 +117,7 @@ func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) e
 		problem, fingerprint, where, knownhosts.Line(k.addresses[:1], key))
 }
 
-// noKey is the key of no host.
+// noKey is a key that matches no host.
 type noKey struct{}
 
 func (noKey) Type() string                        { return "none" }

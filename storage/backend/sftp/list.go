@@ -55,8 +55,8 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}
 }
 
-// dirReader reads folders with its own requests. ReadDir of the library keeps a whole folder in
-// memory, shortens names with slashes, and can take a lost connection for the end of the folder.
+// dirReader reads folders with its own requests. The library's ReadDir keeps a whole folder in
+// memory, shortens names with slashes, and can mistake a lost connection for the end of the folder.
 type dirReader struct {
 	client    *connection
 	requests  io.Writer
@@ -109,7 +109,7 @@ func (r *dirReader) close() {
 	}
 }
 
-// bounded calls do, and closes the connection if that takes too long or the context ends.
+// bounded calls do, and closes the connection if the call takes too long or the context ends.
 func (r *dirReader) bounded(ctx context.Context, do func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, r.patience)
 	defer cancel()
@@ -216,7 +216,8 @@ func (r *dirReader) readDir(ctx context.Context, dir string, add func(backend.In
 	return errcode.Errorf(errcode.ListFailed, "the server does not end its listing of the folder")
 }
 
-// complete asks for the type of an entry if the listing lacks it: a folder must not pass for a file.
+// complete requests the type of an entry if the listing lacks it, so that a folder is not mistaken
+// for a file.
 func (r *dirReader) complete(ctx context.Context, dir string, entry *dirEntry) error {
 	if entry.typed {
 		return nil
@@ -244,7 +245,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	defer cancel()
 	var isDir bool
 	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), func(s *session) error {
-		// Remove of the library also removes an empty folder.
+		// The library's Remove also removes an empty folder.
 		info, err := s.sftp.Lstat(pathOf(u))
 		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
 			info, err = listed(s, pathOf(u))

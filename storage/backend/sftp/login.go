@@ -18,7 +18,8 @@ import (
 type login struct {
 	user, password string
 	keys           *keyring
-	// tried are the methods that were used, and answered the questions that got the password.
+	// tried lists the methods that were used. answered lists the questions that were answered with
+	// the password.
 	tried, answered []string
 }
 

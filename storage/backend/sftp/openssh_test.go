@@ -23,7 +23,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// openSSH is a server of OpenSSH that serves the whole machine to us, by a key.
+// openSSH is an OpenSSH server that gives the current user access to the whole machine, with key
+// authentication.
 type openSSH struct {
 	*inetd
 	user    string
@@ -76,7 +77,7 @@ func TestOpenSSH(t *testing.T) {
 	}
 }
 
-// TestUploadToOpenSSH breaks the connection at half.
+// TestUploadToOpenSSH breaks the connection halfway through the upload.
 func TestUploadToOpenSSH(t *testing.T) {
 	s := newOpenSSH(t)
 	path := filepath.Join(t.TempDir(), "new", "file")
@@ -112,7 +113,7 @@ func TestUploadToOpenSSH(t *testing.T) {
 	again.must(t, path, sent[:10])
 }
 
-// key is a key pair; text is the private one.
+// key is a key pair; text is the private key.
 type key struct {
 	public ssh.PublicKey
 	text   string

@@ -57,7 +57,7 @@ func readString(in *cryptobyte.String, s *string) bool {
 	return ok
 }
 
-// dirEntry is an entry of a folder. Typed is false if the server has not said what kind it is.
+// dirEntry is an entry of a folder. typed is false if the server has not reported the entry's type.
 type dirEntry struct {
 	backend.Info
 	typed bool

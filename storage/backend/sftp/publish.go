@@ -73,7 +73,7 @@ func (w *writer) plausible(info fs.FileInfo) bool {
 }
 
 // check compares the closed file with the content. Servers in front of object stores know the size
-// only after the close, so the size of the open file counts only if there is no other.
+// only after the close, so the size of the open file is used only if no other size is available.
 func (w *writer) check(open fs.FileInfo, closed entry) error {
 	size, info := w.upload.Size, closed.info
 	if info == nil {
@@ -82,7 +82,7 @@ func (w *writer) check(open fs.FileInfo, closed entry) error {
 	if !w.plausible(info) {
 		return w.damaged(fmt.Sprintf("the server has %d bytes, %d were sent", info.Size(), size))
 	}
-	// Where there is a reason for doubt, the file is read back.
+	// If there is reason for doubt, the file is read back.
 	var from, to int64
 	required := true
 	switch {
@@ -113,7 +113,8 @@ func (w *writer) check(open fs.FileInfo, closed entry) error {
 // publish gives the closed temporary file its attributes and its final name.
 func (w *writer) publish(closed entry) error {
 	if closed.missing && (!w.session.openSSH && !w.upload.Replace || w.syncFailed) {
-		// If the file is only hidden, the destination may be hidden too, and be replaced by a rename.
+		// If the file is only hidden, the destination may be hidden too, and a rename would replace
+		// it.
 		return upload.FileTaken()
 	}
 	there, err := w.destination(w.session, w.upload)
@@ -134,15 +135,15 @@ func (w *writer) publish(closed entry) error {
 	case now.missing, now.unknown() && errors.Is(refusal, fs.ErrNotExist):
 		return upload.FileTaken()
 	}
-	// Somebody else may have taken the name just now.
+	// Another client may have just created a file with this name.
 	if _, err := w.destination(w.session, w.upload); err != nil {
 		return err
 	}
 	return errcode.Errorf(errcode.UploadRename, "the server refuses to give the temporary file its final name")
 }
 
-// setAttributes gives the file the time of the source, and the permissions of the file that it
-// replaces or else of the source. own and replaced may be nil.
+// setAttributes sets the file's time to that of the source. The permissions come from the replaced
+// file, if any, and otherwise from the source. own and replaced may be nil.
 func (w *writer) setAttributes(own, replaced fs.FileInfo) error {
 	if own != nil && own.Mode().Perm() != 0 && !w.keepMode {
 		mode := w.mode(own.Mode().Perm())
@@ -161,8 +162,8 @@ func (w *writer) setAttributes(own, replaced fs.FileInfo) error {
 	return nil
 }
 
-// mode returns the permissions of the source, less those that the server withholds from a new
-// file. own are the permissions of such a file, which never include execution.
+// mode returns the permissions of the source, minus the bits that the server withholds from a new
+// file. own holds the permissions of a new file, which never include execute bits.
 func (w *writer) mode(own fs.FileMode) fs.FileMode {
 	if w.upload.Mode == nil || w.upload.Mode() == 0 {
 		return own
@@ -203,7 +204,8 @@ func (w *writer) rename(there entry) error {
 	return err
 }
 
-// restore moves a file back that was moved aside in vain, and returns why that was in vain.
+// restore moves a file back after it was moved aside for a rename that failed, and returns the
+// reason for the failure.
 func (w *writer) restore(old string, refusal error) error {
 	err := w.session.sftp.Rename(old, w.path)
 	if isRefusal(err) {

@@ -17,7 +17,7 @@ import (
 // can have its full size and zeros in it. An upload therefore resumes only after bytes that were
 // synced, or that are read back and equal the source.
 
-// maxReadBack is the most bytes that are requested at a time to be compared.
+// maxReadBack is the maximum number of bytes requested at a time for comparison.
 const maxReadBack = 8 << 20
 
 // FindSession returns how many bytes on the server can be trusted.
@@ -85,8 +85,8 @@ func (a *attempt) findPartial() (upload.Found, error) {
 	return upload.Found{}, upload.StartOver("the server has not synced the partial file and does not allow reading it back")
 }
 
-// findRenamed decides about an upload whose temporary file does not exist: the file was not created
-// yet, or was removed, or the response to its rename was lost.
+// findRenamed determines the state of an upload whose temporary file does not exist. The file was
+// not created yet, or was removed, or the response to its rename was lost.
 func (a *attempt) findRenamed() (upload.Found, error) {
 	d := a.upload
 	there, err := lookup(a.session, a.path)
@@ -100,7 +100,8 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	if there.info == nil || there.info.Size() != d.Size || d.Replace && d.Session.Offset == 0 {
 		return upload.Found{}, nil
 	}
-	// Size and time do not tell the content from a file that it was to replace.
+	// Size and time do not distinguish the uploaded content from the file that it was meant to
+	// replace.
 	if d.Replace || !closed || there.info.ModTime().Unix() != d.Outgoing.SourcePin.Modified.Unix() {
 		if read, err := a.readBack(a.path, 0, d.Size); err != nil || !read.ended || read.equal < d.Size {
 			return upload.Found{}, err
@@ -109,8 +110,8 @@ func (a *attempt) findRenamed() (upload.Found, error) {
 	return upload.Found{Answer: upload.FileAnswer(d)}, nil
 }
 
-// findInPlace examines the destination after an attempt that may have written it. All of it is read
-// back, because the name may belong to another file by now.
+// findInPlace examines the destination after an attempt that may have written it. The whole file is
+// read back, because the name may belong to a different file by now.
 func (a *attempt) findInPlace() (upload.Found, error) {
 	d := a.upload
 	there, err := lookup(a.session, a.path)
@@ -118,7 +119,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	if err == nil && !there.missing {
 		read, err = a.readBack(a.path, 0, d.Size)
 	}
-	// Nothing was taken away from a file that is still there, unless it is complete and unreadable.
+	// A file that is still there has not been picked up from the server, unless it is complete and
+	// unreadable.
 	remains := read.ended || read.differs || there.info != nil && there.info.Size() < d.Size
 	switch {
 	case err != nil:
@@ -139,11 +141,12 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 type comparison struct {
 	// equal is the offset up to which the file equals the source.
 	equal int64
-	// ended: the file ends at that offset. differs: it goes on with other bytes, or beyond the range.
+	// ended means that the file ends at that offset. differs means that the file continues with
+	// different bytes, or beyond the range.
 	ended, differs, missing bool
 }
 
-// readBack compares the bytes from offset from up to offset to of a file with the source.
+// readBack compares the range [from, to) of a file with the source.
 func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	a.dog.allow(a.patience)
 	file, err := a.session.sftp.Open(name)

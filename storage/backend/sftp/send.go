@@ -18,20 +18,21 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A checkpoint syncs the file and reports progress. Nothing is written meanwhile, so the time
-// between two checkpoints is checkpointShare times what the last one took, within these limits.
+// A checkpoint syncs the file and reports progress. Nothing is written during a checkpoint, so the
+// interval between checkpoints is checkpointShare times the duration of the last one, within these
+// limits.
 const (
 	minCheckpoint   = 2 * time.Second
 	maxCheckpoint   = 30 * time.Second
 	checkpointShare = 20
 )
 
-// Send writes the content from byte from on, and gives the file its final name.
+// Send writes the content, starting at offset from, and gives the file its final name.
 func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	answer, f := c.send(ctx, d, from, false, p)
 	if f != nil && d.Outgoing.InPlace && f.Err.Code == errcode.SessionLost {
-		// The server does not resume. FindSession has found only bytes of the source in the file, so
-		// nothing is lost by emptying it.
+		// The server does not resume. FindSession has verified that the file contains only bytes of
+		// the source, so truncating it loses nothing.
 		answer, f = c.send(ctx, d, 0, true, p)
 	}
 	if f != nil && f.Unknown && f.Err.Code != errcode.UploadIncomplete && f.Err.Code != errcode.SourceChanged {
@@ -42,7 +43,8 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	return answer, f
 }
 
-// send makes one attempt. With restart, an upload in place empties the file of an earlier attempt.
+// send makes one attempt. With restart, an in-place upload truncates the file of an earlier
+// attempt.
 func (c *Client) send(ctx context.Context, d *upload.Upload, from int64, restart bool, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	t, f := c.targetOf(d, d.Session.URL)
 	if f != nil {
@@ -73,7 +75,7 @@ func (c *Client) send(ctx context.Context, d *upload.Upload, from int64, restart
 		c.give(s)
 		return upload.FileAnswer(d), nil
 	}
-	// The file is not closed after an error: to many servers a close means that it is complete.
+	// The file is not closed after an error, because many servers treat a closed file as complete.
 	c.end(s)
 	if canceled := context.Cause(dog.ctx); canceled != nil {
 		err = canceled
@@ -96,30 +98,35 @@ type writer struct {
 	// slow is how long the server may take to sync, close or rename the file.
 	slow time.Duration
 	file *sftp.File
-	// created are the attributes of the file when it was opened, nil if the server does not tell.
+	// created holds the attributes of the file when it was opened, or nil if the server does not
+	// report them.
 	created fs.FileInfo
-	// keepMode: the file that is written has permissions from before the upload.
+	// keepMode is set if the file being written has permissions from before the upload.
 	keepMode bool
 
-	// from is the offset of the first write. The server has acknowledged the bytes before at, and
-	// synced those before synced.
+	// from is the offset of the first write. The server has acknowledged the bytes before offset
+	// at, and has synced the bytes before offset synced.
 	from, at, synced int64
-	// syncs: the file can be synced. syncFailed: the server could not store some of it.
+	// syncs is set if the file can be synced. syncFailed is set if the server could not store part
+	// of the file.
 	syncs, syncFailed bool
 
-	// streams write the file; the first is that of the session. Others arrive through more.
+	// streams write the file. The first stream uses the main session; further streams arrive on the
+	// channel more.
 	streams []*stream
 	more    chan *stream
 	turn    int
-	// widened: a further stream has written to the file. closeFailed: its close was refused.
+	// widened is set once an additional stream has written to the file. closeFailed is set if the
+	// server refused to close such a stream's file.
 	widened, closeFailed atomic.Bool
 	// pending are the writes that are not acknowledged yet, in order.
 	pending []pendingWrite
 
-	// restart: an upload in place empties the file that it could not resume.
+	// restart makes an in-place upload truncate the file that it could not resume.
 	restart bool
-	// For uploads in place. exposed: the destination may have been written. delivered: the server
-	// has acknowledged its close, so that a lost connection changes nothing.
+	// These flags are for in-place uploads. exposed means that the destination may have been
+	// written. delivered means that the server has acknowledged the close, so a lost connection
+	// changes nothing.
 	exposed, delivered atomic.Bool
 }
 
@@ -132,7 +139,8 @@ func (w *writer) inPlace() bool { return w.upload.Outgoing.InPlace }
 
 func (w *writer) run(content io.Reader) error {
 	size := w.upload.Size
-	// A complete file is only opened to be synced: some servers empty a file that is opened again.
+	// A complete file is opened only if it must be synced, because some servers truncate a file
+	// that is opened again.
 	if w.from == 0 || w.from < size || w.syncs && w.synced < size {
 		if err := w.open(); err != nil {
 			return err
@@ -199,7 +207,8 @@ func makeFolder(s *session, name string) error {
 	return err
 }
 
-// openInPlace opens the destination. A new file is created exclusively, unless it may replace one.
+// openInPlace opens the destination. A new file is created exclusively, unless the upload may
+// replace an existing file.
 func (w *writer) openInPlace(flags int) error {
 	d := w.upload
 	there, err := w.destination(w.session, d)
@@ -265,7 +274,7 @@ func (w *writer) write(content io.Reader) error {
 		<-p.done //nolint:errcheck // the attempt has failed already
 	}
 	if e, ok := errors.AsType[*errcode.Error](err); ok && e.Code == errcode.SourceChanged && w.inPlace() {
-		// The upload ends here, and the open file is its own. The first error is the one to report.
+		// The upload fails here, and it owns the open file. The first error is the one to report.
 		_ = w.session.sftp.Remove(w.path)
 	}
 	if isRefusal(err) {
@@ -309,9 +318,11 @@ func (w *writer) rewrite(ctx context.Context, file *sftp.File, offset int64) err
 func (w *writer) fill(content io.Reader) error {
 	due := time.Now().Add(minCheckpoint)
 	for next := w.from; next < w.upload.Size; {
-		// An upload in place goes on as long as it can, because the server may take a partial file.
+		// An in-place upload continues as long as it can, because the server may process a partial
+		// file.
 		ending := w.upload.Ending() && !w.inPlace()
-		// An early sync keeps the read-back short, and saves repeating one, on a link that breaks often.
+		// On a link that breaks often, an early sync keeps the read-back short and avoids repeating
+		// it.
 		early := w.syncs && (w.synced < w.from || w.synced == 0 && next >= window && w.upload.Size > 2*window)
 		if started := time.Now(); ending || early || started.After(due) {
 			if err := w.checkpoint(); err != nil {
@@ -339,7 +350,8 @@ func (w *writer) fill(content io.Reader) error {
 	return w.await(0)
 }
 
-// await waits until no more than most writes are pending, and takes the responses that have arrived.
+// await waits until the number of pending writes is no greater than most, and handles the responses
+// that have arrived.
 func (w *writer) await(most int) error {
 	for len(w.pending) > most || len(w.pending) > 0 && len(w.pending[0].done) > 0 {
 		p := w.pending[0]
@@ -376,7 +388,7 @@ func (w *writer) writeBlock(content io.Reader, offset int64) (int64, error) {
 	return size, nil
 }
 
-// checkpoint syncs the file if the server can, and reports the progress.
+// checkpoint syncs the file if the server supports that, and reports the progress.
 func (w *writer) checkpoint() error {
 	if w.syncs || w.upload.Ending() {
 		if err := w.await(0); err != nil {
@@ -392,8 +404,8 @@ func (w *writer) checkpoint() error {
 	return nil
 }
 
-// sync makes the acknowledged bytes durable. It is not repeated after an error: a second fsync
-// succeeds although the bytes are lost.
+// sync makes the acknowledged bytes durable. It is not retried after an error, because a second
+// fsync succeeds although the bytes are lost.
 func (w *writer) sync() error {
 	if !w.syncs || w.synced == w.at {
 		return nil
@@ -409,7 +421,7 @@ func (w *writer) sync() error {
 	return optional(err)
 }
 
-// report reports the acknowledged bytes, unless nobody waits for the upload any more.
+// report reports the acknowledged bytes, unless the caller has stopped waiting for the upload.
 func (w *writer) report() {
 	switch {
 	case w.dog.ctx.Err() != nil:

@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// maxSessions share a connection: each has a window of its own, and costs less to
-	// begin than a connection. More would only share the window of TCP.
+	// maxSessions is how many sessions share a connection. Each session has its own window and is
+	// cheaper to open than a connection. More sessions would only share the TCP window.
 	maxSessions = 2
-	// maxLogins is how many connections to a server are made at a time: many servers
-	// drop some when more than ten are not logged in yet.
+	// maxLogins is how many connections to a server are opened at a time. Many servers drop
+	// connections when more than ten have not logged in yet.
 	maxLogins = 3
 	// maxIdle is how many sessions are kept for an account.
 	maxIdle = 16
-	// window is how many bytes may be on their way in a channel. Every server moves
-	// smallBlock in one message; OpenSSH moves largeBlock, which costs less.
+	// window is how many bytes may be in flight in a channel. Every server supports messages of
+	// smallBlock bytes; OpenSSH supports largeBlock, which is more efficient.
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
@@ -37,7 +37,8 @@ const (
 type link struct {
 	account account
 	client  *connection
-	// sessions are those open or being opened. Full: there can be no more.
+	// sessions counts the sessions that are open or being opened. full means that no more can be
+	// opened.
 	sessions int
 	full     bool
 }
@@ -47,14 +48,14 @@ type session struct {
 	link    *link
 	channel *ssh.Session
 	sftp    *sftp.Client
-	// requests is where sftp writes.
+	// requests is the writer to which the sftp client sends its requests.
 	requests *sequencer
-	// openSSH: the server is known to be that of OpenSSH.
+	// openSSH is set if the server is known to be OpenSSH's SFTP server.
 	openSSH bool
 	// block is how many bytes are moved in one message; buffers are of that size.
 	block   int
 	buffers sync.Pool
-	// idle ends it when nobody takes it.
+	// idle ends the session unless it is reused in time.
 	idle *time.Timer
 }
 
@@ -66,21 +67,22 @@ func isOpenSSH(conn *connection, s *sftp.Client) bool {
 	return limits && lsetstat && bytes.HasPrefix(conn.ServerVersion(), []byte("SSH-2.0-OpenSSH_"))
 }
 
-// syncs reports whether the server offers to write a file to its disk.
+// syncs reports whether the server supports syncing a file to disk.
 func (s *session) syncs() bool {
 	_, can := s.sftp.HasExtension("fsync@openssh.com")
 	return can
 }
 
-// depth is how many requests fill the window, with some more that wait for room in it.
+// depth returns how many requests fill the window, plus a few that wait for space in it.
 func (s *session) depth() int { return window/s.block + 2 }
 
-// session returns one that was kept, which may have ended meanwhile, or begins one.
+// session returns an idle session, which may have ended in the meantime, or opens a new one.
 func (c *Client) session(ctx context.Context, to account) (s *session, kept bool, err error) {
 	if s, kept := c.reuse(ctx, to); s != nil {
 		return s, kept, nil
 	}
-	// Few connections are made at a time: they have room for others who wait for theirs.
+	// Only a few connections are opened at a time, because a new connection also has capacity for
+	// callers that are waiting.
 	turn := c.turn(net.JoinHostPort(to.host, to.port))
 	select {
 	case turn <- struct{}{}:
@@ -112,7 +114,7 @@ func (c *Client) turn(address string) chan struct{} {
 	return c.turns[address]
 }
 
-// reuse returns a session on a connection that there is, nil where there is no room.
+// reuse returns a session on an existing connection, or nil if no connection has capacity.
 func (c *Client) reuse(ctx context.Context, to account) (s *session, kept bool) {
 	c.mu.Lock()
 	if n := len(c.idle[to]); n > 0 {
@@ -136,7 +138,7 @@ func (c *Client) reuse(ctx context.Context, to account) (s *session, kept bool) 
 	return s, false
 }
 
-// begin begins a session for which the connection has counted one already.
+// begin opens a session that is already included in the connection's count.
 func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
 	s := &session{link: l, block: smallBlock}
 	s.buffers.New = func() any {
@@ -177,7 +179,8 @@ func (c *Client) begin(ctx context.Context, l *link) (*session, error) {
 	return s, nil
 }
 
-// within waits for something that knows no context; what it does then has no effect.
+// within calls do, which takes no context, and waits until it returns or ctx ends. If ctx ends
+// first, the result of do is ignored.
 func within(ctx context.Context, do func() error) error {
 	select {
 	case err := <-panics.Start(ctx, do):
@@ -187,14 +190,15 @@ func within(ctx context.Context, do func() error) error {
 	}
 }
 
-// isLost tells that a session has ended with its connection. Where that is noticed by a request
-// that cannot be sent, the library passes on the error of the connection.
+// isLost reports whether a session has ended because its connection was lost. If a request cannot
+// be sent, the library returns the connection's error.
 func isLost(err error) bool {
 	var broken *net.OpError
 	return errors.Is(err, sftp.ErrSSHFxConnectionLost) || errors.Is(err, io.EOF) || errors.As(err, &broken)
 }
 
-// leave ends a session's part in its connection, which ends with the last one.
+// leave removes a session from its connection's count, and closes the connection after the last
+// session.
 func (c *Client) leave(l *link, full bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -203,7 +207,7 @@ func (c *Client) leave(l *link, full bool) {
 	if l.sessions > 0 {
 		return
 	}
-	// Nothing is to be written any more, so that no failure matters.
+	// Nothing more will be written, so a failure does not matter.
 	_ = l.client.Close()
 	c.links[l.account] = slices.DeleteFunc(c.links[l.account], func(other *link) bool { return other == l })
 	if len(c.links[l.account]) == 0 {
@@ -211,8 +215,8 @@ func (c *Client) leave(l *link, full bool) {
 	}
 }
 
-// end ends a session. Whoever still waits for it is answered when the server has seen
-// that, or when the connection ends.
+// end closes a session. Pending calls return when the server has seen the close, or when the
+// connection ends.
 func (c *Client) end(s *session) {
 	_ = s.channel.Close()
 	c.leave(s.link, false)
@@ -233,7 +237,7 @@ func (c *Client) give(s *session) {
 	}
 }
 
-// expire ends a session that nobody has taken.
+// expire ends a session that was not reused in time.
 func (c *Client) expire(s *session) {
 	c.mu.Lock()
 	kept := c.forget(s)
@@ -243,8 +247,8 @@ func (c *Client) expire(s *session) {
 	}
 }
 
-// forget takes a session from those that are kept, and tells whether it was there. The
-// caller holds the lock.
+// forget removes a session from the idle list, and reports whether it was there. The caller holds
+// the lock.
 func (c *Client) forget(s *session) bool {
 	s.idle.Stop()
 	to := s.link.account

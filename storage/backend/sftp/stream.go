@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// mostStreams is how many channels an upload uses by default, and worthStream how many bytes
-	// must be left for each of them.
+	// mostStreams is how many channels an upload uses by default. worthStream is how many bytes
+	// must remain for each channel.
 	mostStreams = 4
 	worthStream = 8 << 20
 )
 
-// sequencer is the writer of a session's requests. It lets calls of the library, each of which
-// blocks until its response arrives, overlap and still reach the server in order.
+// sequencer is the writer of a session's requests. Each library call blocks until its response
+// arrives; the sequencer lets such calls overlap and still reach the server in order.
 //
-// File.ReadFromWithConcurrency keeps the order too, but does not tell what is acknowledged, locks
-// out Sync until it returns, and cannot share one source among several channels.
+// File.ReadFromWithConcurrency keeps the order too, but does not report which bytes are
+// acknowledged, blocks Sync until it returns, and cannot share one source among several channels.
 type sequencer struct {
 	io.WriteCloser
-	// left is the number of bytes that are missing of the current packet. The library holds a lock
-	// from the first Write of a packet to the last.
+	// left is the number of unwritten bytes of the current packet. The library holds a lock from
+	// the first Write of a packet to the last.
 	left int
 	// begun receives a value when a packet begins.
 	begun chan struct{}
@@ -51,8 +51,8 @@ func (q *sequencer) Write(p []byte) (int, error) {
 	return q.WriteCloser.Write(p)
 }
 
-// start runs call, which sends one request and must not panic, in a new goroutine. It returns when
-// no later request can overtake that one. Only one goroutine may begin requests in the session.
+// start runs call in a new goroutine; call sends one request and must not panic. start returns when
+// no later request can overtake that request. Only one goroutine may begin requests in the session.
 func (q *sequencer) start(call func() error) <-chan error {
 	select {
 	case <-q.begun:
@@ -70,8 +70,8 @@ func (q *sequencer) start(call func() error) <-chan error {
 	return done
 }
 
-// stream writes some blocks of an upload, in order. A channel moves no more than its window in a
-// round trip, so a distant server needs several.
+// stream writes some blocks of an upload, in order. A channel transfers at most one window per
+// round trip, so a distant server needs several streams.
 type stream struct {
 	session *session
 	file    *sftp.File
@@ -94,8 +94,8 @@ func (c *Client) keepInOrder(to account) {
 // maxInOrder is the limit for the accounts that keepInOrder remembers.
 const maxInOrder = 1024
 
-// mayWiden reports whether several streams may write the file, and so out of order. That takes
-// OpenSSH, a temporary file, and a size by which a server that appends is found out.
+// mayWiden reports whether several streams may write the file, and thus out of order. This requires
+// OpenSSH, a temporary file, and a reported size, which reveals a server that appends.
 func (w *writer) mayWiden() bool {
 	w.client.mu.Lock()
 	defer w.client.mu.Unlock()
@@ -146,9 +146,10 @@ func (w *writer) count(n int) {
 	}
 }
 
-// openStream opens the file in another session and writes its first byte again. Even OpenSSH may
-// serve a file system without random access. One that refuses the write gets no further stream; one
-// that appends the byte gets a file of the wrong size, which is never published.
+// openStream opens the file in another session and writes its first byte again, because even
+// OpenSSH may serve a file system without random access. A server that refuses the write gets no
+// further stream. A server that appends the byte ends up with a file of the wrong size, which is
+// never published.
 func (w *writer) openStream(ctx context.Context) (*stream, error) {
 	s, _, err := w.client.session(ctx, w.account)
 	if err != nil {
@@ -184,7 +185,7 @@ func (w *writer) openStream(ctx context.Context) (*stream, error) {
 	return l, nil
 }
 
-// join takes a stream that is ready, and ends those that exceed the connections allowed to the host.
+// join adds a stream that is ready, and ends the streams that exceed the host's connection limit.
 func (w *writer) join() {
 	select {
 	case l := <-w.more:

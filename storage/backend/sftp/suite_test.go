@@ -13,7 +13,8 @@ import (
 )
 
 func TestSuite(t *testing.T) {
-	// Each function returns the address of a server, and the location of the folder without it.
+	// Each function returns the address of a server, and the location of the folder without that
+	// address.
 	for name, start := range map[string]func(t *testing.T, folder string) (string, backend.Location){
 		"in process": func(t *testing.T, folder string) (string, backend.Location) {
 			s := sftptest.New(t, folder, nil)

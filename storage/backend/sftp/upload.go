@@ -26,7 +26,7 @@ func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.
 	return upload.Choice{Protocol: remote.ProtocolSFTP, Reason: "the URL says so"}, nil
 }
 
-// target is where an upload goes.
+// target is the destination of an upload.
 type target struct {
 	host    string
 	account account
@@ -103,7 +103,7 @@ func newWatchdog(parent context.Context) *watchdog {
 	}))}
 }
 
-// allow gives the server d from now on.
+// allow resets the server's timeout to d.
 func (w *watchdog) allow(d time.Duration) { w.timer.Reset(d) }
 
 // suspend stops the clock until allow is called, for work that does not depend on the server.
@@ -114,7 +114,7 @@ func (w *watchdog) stop() {
 	w.cancel(nil)
 }
 
-// in calls do with a session. If an idle session turns out to have ended, do is called again.
+// in calls do with a session, and calls it again if an idle session turns out to have ended.
 func (c *Client) in(ctx context.Context, to account, do func(*session, *watchdog) error) error {
 	for {
 		s, kept, err := c.sessionSoon(ctx, to)
@@ -139,7 +139,7 @@ func (c *Client) in(ctx context.Context, to account, do func(*session, *watchdog
 	}
 }
 
-// sessionSoon is session, limited to openTimeout.
+// sessionSoon is like session, but is limited to openTimeout.
 func (c *Client) sessionSoon(ctx context.Context, to account) (s *session, kept bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
@@ -163,7 +163,8 @@ func optional(err error) error {
 	return err
 }
 
-// entry is what a server tells about a path. Both fields are zero if it refuses to tell.
+// entry holds the server's information about a path. Both fields are zero if the server refuses to
+// give any.
 type entry struct {
 	info    fs.FileInfo
 	missing bool
@@ -171,7 +172,7 @@ type entry struct {
 
 func (e entry) unknown() bool { return e.info == nil && !e.missing }
 
-// lookup asks for a path with lstat, stat or a listing of its folder, whichever the server allows.
+// lookup queries a path with lstat, stat or a listing of its folder, whichever the server allows.
 // It follows a symbolic link unless the link is broken.
 func lookup(s *session, name string) (entry, error) {
 	info, err := s.sftp.Lstat(name)

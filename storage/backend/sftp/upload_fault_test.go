@@ -48,7 +48,8 @@ func newInbox(t *testing.T, size int) *inbox {
 
 func (b *inbox) file(name string) string { return filepath.Join(b.dir, name) }
 
-// send makes attempts as long as the error allows it, and returns its code, or "" for success.
+// send retries as long as the error allows a retry, and returns the last error's code, or "" for
+// success.
 func (b *inbox) send() errcode.Code {
 	b.t.Helper()
 	for n := 0; ; n++ {
@@ -74,8 +75,8 @@ func (b *inbox) want(code errcode.Code, content []byte) {
 	}
 }
 
-// interrupt makes an attempt whose connection breaks at the first request that matches. With served,
-// the request is carried out and only its response is lost.
+// interrupt makes an attempt whose connection breaks at the first matching request. With served,
+// the request is executed and only its response is lost.
 func (b *inbox) interrupt(served bool, match func(sftptest.Request) bool) {
 	b.t.Helper()
 	var cut atomic.Bool

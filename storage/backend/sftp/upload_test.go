@@ -21,14 +21,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// sending is an upload, and what the actors that have one would do.
+// sending is an upload together with the logic that the actors would apply to it.
 type sending struct {
 	client *sftp.Client
 	upload.Upload
 	read atomic.Int64
 }
 
-// made is when the source of every upload was written.
+// made is the modification time of the source of every upload.
 var made = time.Date(2020, 5, 17, 12, 0, 0, 0, time.UTC)
 
 func newSending(c *sftp.Client, url string, content []byte) *sending {
@@ -53,7 +53,7 @@ func (c counter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// once makes one attempt, with the requests and the state that package transfer has for it.
+// once makes one attempt, with the same requests and state as package transfer would use.
 func (s *sending) once(t *testing.T) (f *upload.Failure) {
 	t.Helper()
 	defer func() {
@@ -78,7 +78,7 @@ func (s *sending) once(t *testing.T) (f *upload.Failure) {
 		return &upload.Failure{Err: errcode.Errorf(errcode.SessionLost, "the server has %d bytes", found.Offset)}
 	}
 	s.Session.Offset = found.Offset
-	// Like the sender, Send sees the session as it was when it began.
+	// As with the real sender, Send sees the session as it was when Send began.
 	d := s.Upload
 	_, f = s.client.Send(t.Context(), &d, found.Offset, upload.Progress{
 		Confirmed: func(offset int64, _ time.Time) { s.Session.Offset = max(s.Session.Offset, offset) },
@@ -88,7 +88,7 @@ func (s *sending) once(t *testing.T) (f *upload.Failure) {
 	return f
 }
 
-// must sends everything; the folder then has the file alone.
+// must sends the whole content, and checks that the folder then contains only the file.
 func (s *sending) must(t *testing.T, path string, content []byte) {
 	t.Helper()
 	if f := s.once(t); f != nil {
@@ -150,7 +150,7 @@ func TestUploadAgainstWhatExists(t *testing.T) {
 	if f := up.once(t); f == nil || f.Err.Code != errcode.DestExists {
 		t.Errorf("it exists: %+v", f)
 	}
-	// It may come to exist meanwhile.
+	// The destination may appear during the upload.
 	late := newSending(s.client, "sftp://"+s.Addr+"/~/late", []byte("new"))
 	opened, f := s.client.OpenSession(t.Context(), &late.Upload)
 	if f != nil {

@@ -7,37 +7,37 @@ import (
 )
 
 const (
-	// DefaultChunk is how many bytes one request adds, unless the user or the far
-	// side wants otherwise.
+	// DefaultChunk is how many bytes one request appends, unless the user or the server asks for a
+	// different size.
 	DefaultChunk = 32 << 20
-	// leastChunk is how small a chunk becomes for a server that takes less in
-	// one request than it says: what proxies let through that nobody configured.
+	// leastChunk is the smallest size to which chunks shrink for a server that accepts less per
+	// request than it announces. Proxies accept this size in their default configuration.
 	leastChunk = 1 << 20
 )
 
-// Added is what came of a request that adds bytes to an upload.
+// Added is the result of a request that appends bytes to an upload.
 type Added struct {
 	// Offset is how many bytes the server has now.
 	Offset  int64
 	Expires time.Time
 	Answer  *Answer
-	// Complete: nothing is missing any more.
+	// Complete reports whether the server has all bytes.
 	Complete bool
 }
 
 // Chunks adds bytes to one resource, in order, by requests of bounded size.
 type Chunks struct {
-	// Total is what the resource is to have, size what one request adds at most
-	// and least at least, the last one excepted.
+	// Total is the final size of the resource. Size is the maximum size of one request, and Least
+	// is the minimum size of every request but the last.
 	Total, Size, Least int64
-	// Add makes one request, with the n bytes from at on.
+	// Add sends one request with the n bytes that start at offset at.
 	Add func(at, n int64) (Added, *Failure)
-	// Confirmed is told of what the server has; nil for nobody.
+	// Confirmed, if not nil, is called with the offset that the server has confirmed.
 	Confirmed func(offset int64, expires time.Time)
 }
 
-// Send goes on until the server says that the upload is complete. What it says
-// it has is believed as long as that grows.
+// Send sends chunks until the server reports that the upload is complete. The offset that the
+// server reports is trusted as long as it grows.
 func (s *Chunks) Send(d *Upload, from int64) (*Answer, *Failure) {
 	for at := from; ; {
 		n := min(s.Size, s.Total-at)
@@ -64,7 +64,7 @@ func (s *Chunks) Send(d *Upload, from int64) (*Answer, *Failure) {
 	}
 }
 
-// shrink makes chunks smaller after one of n bytes was too large, if they may be.
+// shrink reduces the chunk size, if possible, after a chunk of n bytes was too large.
 func (s *Chunks) shrink(n int64) bool {
 	least := max(s.Least, leastChunk)
 	if n <= least {

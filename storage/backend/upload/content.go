@@ -16,18 +16,17 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// sending is the body of one request of an upload as net/http reads it. Once it
-// is closed the content is not touched any more, whatever net/http still does.
+// sending is the body of one upload request, which net/http reads. After it is closed the content
+// is not read again, even if net/http keeps calling Read.
 type sending struct {
 	mu   sync.Mutex
 	body io.ReadCloser // nil: there is none, or it is closed
-	// left is how many bytes are still to be read, of size.
+	// size is the length of the body, and left is the number of unread bytes.
 	left, size int64
 	err        *errcode.Error
 }
 
-// Read implements io.Reader. It ends after the announced length even where the
-// content does not.
+// Read implements io.Reader. It ends after the announced length even if the content is longer.
 func (s *sending) Read(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -64,8 +63,7 @@ func (s *sending) Close() error {
 	return err
 }
 
-// state is how many bytes were read and how many are left, and why reading
-// failed.
+// state returns how many bytes were read, how many are left, and the read error, if any.
 func (s *sending) state() (read, left int64, err *errcode.Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +79,7 @@ func contentError(err error) *errcode.Error {
 	return &errcode.Error{Code: errcode.StoreUnavailable, Op: "read source", Message: "the content cannot be read", Err: err}
 }
 
-// failed says what a request came to that had no answer.
+// failed returns the failure for a request that got no response.
 func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *Failure {
 	read, _, e := s.state()
 	f := &Failure{Err: e, Unknown: x.Wrote(), Sent: read > 0}
@@ -92,7 +90,7 @@ func (s *sending) failed(x *network.Exchange, err error, target *url.URL) *Failu
 	return f
 }
 
-// Stopping is the failure of an upload that is not to begin another request.
+// Stopping returns the failure for an upload that must not begin another request.
 func Stopping() *Failure {
 	return &Failure{Err: errcode.Errorf(errcode.ShuttingDown, "this node sends nothing more")}
 }
@@ -102,11 +100,11 @@ func Crashed(err error) *Failure {
 	return &Failure{Err: &errcode.Error{Code: errcode.Internal, Op: "send", Message: "the upload has crashed", Err: err}}
 }
 
-// Ending tells that no other request with content is to be begun.
+// Ending reports whether the upload must not begin another request with content.
 func (d *Upload) Ending() bool { return d.Finishing != nil && d.Finishing() }
 
-// Chunk is how much one request adds if the server does not mind, where the
-// protocol's own size is own.
+// Chunk returns the preferred size of one request, before server limits apply. own is the
+// protocol's default size.
 func (d *Upload) Chunk(own int64) int64 {
 	if d.PartSize > 0 {
 		return d.PartSize
@@ -114,7 +112,8 @@ func (d *Upload) Chunk(own int64) int64 {
 	return own
 }
 
-// Body delivers n bytes of the content from offset on, as often as it is asked.
+// Body returns a function that opens n bytes of the content, starting at offset. The function may
+// be called repeatedly.
 func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) {
 		if n == 0 {
@@ -124,7 +123,7 @@ func (d *Upload) Body(ctx context.Context, offset, n int64) func() (io.ReadClose
 	}
 }
 
-// Sum reads n bytes of the content from offset on and hashes them.
+// Sum hashes n bytes of the content, starting at offset.
 func (d *Upload) Sum(ctx context.Context, h hash.Hash, offset, n int64) ([]byte, *Failure) {
 	err := func() error {
 		r, err := d.Body(ctx, offset, n)()
@@ -153,8 +152,8 @@ func (d *Upload) StartsWith(ctx context.Context, prefix []byte) (bool, *Failure)
 	return bytes.Equal(own, prefix), nil
 }
 
-// WholeSum is the SHA-256 of the content if n bytes from offset on are all of it
-// and it is known.
+// WholeSum returns the SHA-256 of the content, if the sum is known and the n bytes at offset are
+// the whole content.
 func (d *Upload) WholeSum(offset, n int64) ([]byte, bool) {
 	if offset != 0 || n != d.Size || d.SHA256 == "" {
 		return nil, false
@@ -163,7 +162,7 @@ func (d *Upload) WholeSum(offset, n int64) ([]byte, bool) {
 	return sum, err == nil
 }
 
-// MediaType is that of the content, as the user says or as is known.
+// MediaType returns the media type that the user has set, or else the known type of the content.
 func (d *Upload) MediaType() string {
 	for _, h := range d.Headers {
 		if http.CanonicalHeaderKey(h.Name) == "Content-Type" {
@@ -173,8 +172,8 @@ func (d *Upload) MediaType() string {
 	return d.ContentType
 }
 
-// SetDigests sets Content-Digest and Repr-Digest of the whole content (RFC 9530),
-// which are the same as nothing is encoded.
+// SetDigests sets Content-Digest and Repr-Digest for the whole content (RFC 9530). They are equal
+// because no content encoding is applied.
 func (d *Upload) SetDigests(h http.Header) {
 	if !d.Outgoing.DigestHeaders {
 		return

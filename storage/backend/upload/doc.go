@@ -1,8 +1,8 @@
-// Package upload has what all protocols of uploads share: what an [Upload] is, how one of
-// its requests is made, and what the answer means.
+// Package upload contains the code that all upload protocols share: the [Upload] type, the sending
+// of its requests, and the interpretation of responses.
 //
-// A [Sender] makes each request once. A [Failure] tells whether the server may have carried
-// it out, and whether it has forgotten the upload. Content and headers go only to the origin
-// of the upload and to URLs that the user named. An answer counts even if the connection then
-// breaks (package network), unless it accepts content that was not sent yet.
+// A [Sender] sends each request once. A [Failure] reports whether the server may have executed the
+// request, and whether the server has forgotten the upload. Content and headers go only to the
+// origin of the upload and to URLs that the user named. A response is valid even if the connection
+// then breaks (package network), unless it accepts content that was not sent yet.
 package upload

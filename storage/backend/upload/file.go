@@ -20,8 +20,8 @@ import (
 // destination itself and has no session URL, so nothing ever discards the destination.
 
 const (
-	// partSuffix ends the name of a temporary file. oldSuffix, which is shorter, ends the name of
-	// a file that is moved aside to be replaced.
+	// partSuffix is the suffix of a temporary file. oldSuffix, which is shorter, is the suffix of a
+	// file that is moved aside to be replaced.
 	partSuffix = ".godwit-part"
 	oldSuffix  = ".godwit-old"
 	// maxName is the limit for a file name, in bytes.
@@ -33,7 +33,7 @@ func PartialURL(destination *url.URL) string {
 	return PartialURLWith(destination, strings.ToLower(rand.Text()[:12]))
 }
 
-// PartialURLWith is [PartialURL] with a name that follows from a short token.
+// PartialURLWith is like [PartialURL], but derives the name from a short token.
 func PartialURLWith(destination *url.URL, token string) string {
 	folder, name := path.Split(destination.Path)
 	end := "." + token + partSuffix
@@ -59,8 +59,8 @@ func StartOver(format string, args ...any) error {
 	return &errcode.Error{Code: errcode.SessionLost, Message: fmt.Sprintf(format, args...)}
 }
 
-// FileTaken returns the error for a temporary file that is gone after it was closed. Its code keeps
-// the content from being sent again.
+// FileTaken returns the error for a temporary file that is gone after it was closed. Its code
+// prevents the content from being sent again.
 func FileTaken() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
 		"the server took the temporary file away as soon as it was closed; use --inplace to write under the final name")

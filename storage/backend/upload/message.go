@@ -13,16 +13,16 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Sender makes the requests of uploads. It is safe for concurrent use.
+// Sender sends the requests of uploads. It is safe for concurrent use.
 type Sender struct {
-	// OneLogin means that a refused password counts for all folders of a server.
+	// OneLogin means that a refused password is treated as refused for all folders of a server.
 	OneLogin bool
 
 	routes *network.Routes
 	config network.Config
 }
 
-// NewSender makes a Sender that reaches servers by these routes.
+// NewSender returns a Sender that reaches servers through routes.
 func NewSender(routes *network.Routes) *Sender {
 	return &Sender{routes: routes, config: routes.Config()}
 }
@@ -30,36 +30,36 @@ func NewSender(routes *network.Routes) *Sender {
 // Message is one request of an upload.
 type Message struct {
 	Method, URL string
-	// Header is the protocol's; it goes before the user's.
+	// Header holds the protocol's headers, which take precedence over the user's.
 	Header http.Header
-	// Body delivers size bytes, anew for each request that is made; nil for none.
+	// Body, if not nil, returns the request body of Size bytes. It is called again for each
+	// request.
 	Body        func() (io.ReadCloser, error)
 	Size        int64
 	ContentType string
 	Expect      bool
-	// Named: the user has named the URL, which may be of another origin than that
-	// of the upload.
+	// Named means that the user has named the URL, so its origin may differ from the upload's.
 	Named bool
-	// Fresh asks for a connection of its own. The server may close one that was
-	// kept just when it is used, and then nobody knows what became of the request.
+	// Fresh requests a new connection. The server may close an idle connection just as it is
+	// reused, and the outcome of the request is then unknown.
 	Fresh bool
-	// Partial: a 308 without a Location is no redirect, but says how much of the
+	// Partial means that a 308 without a Location is not a redirect, but reports how much of the
 	// content the server has.
 	Partial bool
-	// Once: it must not be made twice. Many servers answer 301 or 302 once they have
-	// carried it out, so that these are not followed.
+	// Once means that the request must not be sent twice. Many servers respond with 301 or 302
+	// after executing it, so these redirects are not followed.
 	Once bool
-	// Keyless: it is one of several requests, which must not share a key.
+	// Keyless omits the Idempotency-Key, because the request is one of several that must not share
+	// a key.
 	Keyless bool
-	// Informed is told of informational answers, if it is not nil. It must not
-	// block.
+	// Informed, if not nil, is called for each informational response. It must not block.
 	Informed func(status int, header http.Header)
 }
 
-// Deliver makes one request of an upload and reads the answer whole. It follows
-// redirects that keep the method within the origin of the request and to those that
-// the user allows; content and the user's headers never go anywhere else. An answer that takes what was not
-// even sent is a failure.
+// Deliver sends one request of an upload and reads the whole response. It follows redirects that
+// keep the method and lead to the request's origin or to an origin that the user allows; content
+// and the user's headers never go anywhere else. A response that accepts content that was not sent
+// is a failure.
 func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Failure) {
 	home, first, e := m.endpoints(d)
 	if e != nil {
@@ -80,7 +80,7 @@ func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Fa
 	return r, f
 }
 
-// follow makes a request along its redirects.
+// follow sends a request and follows its redirects.
 func (c *Sender) follow(ctx context.Context, d *Upload, m Message, home, first *url.URL) (*Reply, *Failure) {
 	var e *errcode.Error
 	sent, target := false, first
@@ -115,8 +115,8 @@ func (c *Sender) follow(ctx context.Context, d *Upload, m Message, home, first *
 	}
 }
 
-// final tells that an answer asks for no other request. 303 says that this one was
-// carried out (RFC 9110, section 15.4.4).
+// final reports whether a response requires no further request. A 303 means that the request was
+// executed (RFC 9110, section 15.4.4).
 func (m *Message) final(r *Reply) bool {
 	switch r.Status {
 	case http.StatusSeeOther:
@@ -129,8 +129,8 @@ func (m *Message) final(r *Reply) bool {
 	return !answers.IsRedirect(r.Status)
 }
 
-// endpoints are the URLs of the upload and of the request, which may be
-// elsewhere only if the user has said so.
+// endpoints returns the URLs of the upload and of the request. Their origins may differ only if the
+// user has allowed that.
 func (m *Message) endpoints(d *Upload) (home, target *url.URL, e *errcode.Error) {
 	if home, e = location.Parse(d.URL); e != nil {
 		return nil, nil, e
@@ -144,7 +144,8 @@ func (m *Message) endpoints(d *Upload) (home, target *url.URL, e *errcode.Error)
 	return home, target, nil
 }
 
-// SendError is describe for uploads; u may be nil.
+// SendError marks e as an error of sending, and sets a missing subject to the host of u, which may
+// be nil.
 func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
 	e.Op = "send"
 	if u != nil && e.Subject == "" {
@@ -153,7 +154,7 @@ func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
 	return e
 }
 
-// once makes one request, without following anything.
+// once sends one request and follows no redirects.
 func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *url.URL, auth *network.Auth) (*Reply, *Failure) {
 	through, err := c.routes.Reach(d.Network, target)
 	if err != nil {
@@ -191,16 +192,15 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 	return r, nil
 }
 
-// AnswerTime is how long the server may take to begin its answer once it has
-// the whole request: it may have to put large content where it belongs, and a
-// request that must not be made twice is lost when it is given up.
+// AnswerTime returns how long the server may take to begin its response after it has received the
+// whole request. The server may have to move large content into place, and a request that must not
+// be sent twice is lost if it times out.
 func (c *Sender) AnswerTime(d *Upload, method string) time.Duration {
 	return c.config.Patience(d.Network, method == http.MethodHead || method == http.MethodOptions)
 }
 
-// request makes the request and its body. It has no GetBody: net/http would make
-// some requests twice by itself, with an Idempotency-Key even those that were
-// sent.
+// request builds the request and its body. It does not set GetBody, because net/http would then
+// retry some requests automatically; with an Idempotency-Key, even requests that were already sent.
 func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL, agent string) (*http.Request, *sending, *errcode.Error) {
 	s := &sending{}
 	r, err := http.NewRequestWithContext(ctx, m.Method, target.String(), http.NoBody)
@@ -222,8 +222,8 @@ func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL,
 	return r, s, nil
 }
 
-// setHeaders sets the user's headers, if they may be sent, and then ours. The
-// user's Content-Type counts where there is content.
+// setHeaders sets the user's headers, if they may be sent, and then godwit's own. The user's
+// Content-Type takes precedence if the request has content.
 func (m *Message) setHeaders(r *http.Request, d *Upload, trusted bool, agent string) {
 	if trusted {
 		network.SetUserHeaders(r.Header, d.Headers, true)

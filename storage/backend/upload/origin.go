@@ -11,12 +11,12 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Where the content of an upload may go, and the user's headers with it: to the origin
-// of its URL, and to those that the user allows.
+// The content of an upload and the user's headers may go only to the origin of the upload's URL and
+// to the origins that the user allows.
 
 func originOf(u *url.URL) string { return u.Scheme + "://" + u.Host }
 
-// trusts tells that what is meant for one URL may go to another.
+// trusts reports whether data meant for home may be sent to target.
 func (d *Upload) trusts(home, target *url.URL) bool {
 	return location.SameOrigin(home, target) || slices.Contains(d.Outgoing.AllowedHosts, originOf(target))
 }
@@ -26,13 +26,13 @@ func elsewhere(u *url.URL) *errcode.Error {
 		"the content would go to %s, which is not the server of the URL; --allow-upload-host %s allows it", originOf(u), originOf(u)), u)
 }
 
-// Resource is the URL of an upload that the server has made, of the values of a
-// Location.
+// Resource returns the URL of an upload that the server has created, given the values of the
+// Location header.
 //
-// Behind a proxy, servers often name themselves as the proxy knows them, by another
-// port or host, and without TLS. Offset asks how much the upload at a URL has: one
-// that is found at the origin that was named, with nothing yet, is continued there. It
-// may be nil where that cannot be asked for without harm.
+// A server behind a proxy often reports its internal address, with a different port or host and
+// without TLS. If the upload is found at the origin that the user named, and is still empty, it
+// continues there. The function offset returns how many bytes the upload at a URL has. It may be
+// nil if that query is not safe.
 func (d *Upload) Resource(from *url.URL, locations []string, offset func(url string) (int64, *Failure)) (string, *errcode.Error) {
 	if len(locations) != 1 || locations[0] == "" {
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server does not say where the upload is")
@@ -62,8 +62,8 @@ func (d *Upload) Resource(from *url.URL, locations []string, offset func(url str
 	return "", e
 }
 
-// withinOrigin is where the upload at a URL may be found at the origin of home: at the
-// same path, and where a proxy puts another folder before it.
+// withinOrigin returns the URLs at the origin of home where the reported upload may be found: the
+// same path, and the path that results if a proxy adds a folder prefix.
 func withinOrigin(home, to *url.URL) []string {
 	query := ""
 	if to.RawQuery != "" {
@@ -75,8 +75,7 @@ func withinOrigin(home, to *url.URL) []string {
 	return slices.Compact([]string{same, beside})
 }
 
-// redirected is where an answer to a request for a URL leads, if what it sends may go
-// there.
+// redirected returns the target of a redirect, if the request's content may be sent there.
 func (d *Upload) redirected(first, from *url.URL, header http.Header) (*url.URL, *errcode.Error) {
 	locations := header["Location"]
 	if len(locations) != 1 || locations[0] == "" {

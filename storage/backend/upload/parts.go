@@ -14,11 +14,11 @@ import (
 // a time, in any order.
 type parts struct {
 	d *Upload
-	// own is how many the protocol sends at a time by itself, inFlight how many
-	// bytes they have together at most.
+	// own is the protocol's default number of concurrent parts. inFlight limits their total size in
+	// bytes.
 	own      int
 	inFlight int64
-	// send sends one part and notes what the server calls it.
+	// send sends one part and records the server's identifier for it.
 	send func(*remote.SessionPart) *Failure
 
 	mu            sync.Mutex // guards what follows
@@ -47,14 +47,13 @@ func NewParts(d *Upload, own int, inFlight int64, send func(*remote.SessionPart)
 	return p
 }
 
-// workers is how many parts are to be sent at a time, as things are now.
+// workers returns how many parts should currently be sent at a time.
 func (p *parts) workers() int {
 	return max(1, min(p.d.AtATime(p.own), int(p.inFlight/p.d.Session.PartSize)))
 }
 
-// Run sends parts until there are none left, or one has failed; those under way
-// then are finished, for their bytes would be lost. It returns all parts, in
-// order.
+// Run sends parts until none are left or one fails. After a failure the parts in flight are
+// finished, so that their bytes are not lost. Run returns all parts, in order.
 func (p *parts) Run(ctx context.Context, sent func(remote.SessionPart)) ([]remote.SessionPart, *Failure) {
 	p.start(ctx, sent)
 	p.running.Wait()
@@ -62,7 +61,7 @@ func (p *parts) Run(ctx context.Context, sent func(remote.SessionPart)) ([]remot
 	return p.have, p.failure
 }
 
-// start begins as many workers as there may be more.
+// start starts as many additional workers as the limit allows.
 func (p *parts) start(ctx context.Context, sent func(remote.SessionPart)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,7 +74,7 @@ func (p *parts) start(ctx context.Context, sent func(remote.SessionPart)) {
 	}
 }
 
-// count notes that there are n workers more.
+// count adds n to the number of workers.
 func (p *parts) count(n int) {
 	p.active += n
 	if p.d.Connected != nil {
@@ -83,8 +82,8 @@ func (p *parts) count(n int) {
 	}
 }
 
-// supervise runs a worker. Its panic fails the upload, so that no incomplete set of parts is returned
-// as complete.
+// supervise runs a worker. A panic in the worker fails the upload, so that an incomplete set of
+// parts is never returned as complete.
 func (p *parts) supervise(ctx context.Context, sent func(remote.SessionPart)) {
 	err := panics.Call(ctx, func() error {
 		p.work(ctx, sent)
@@ -108,8 +107,8 @@ func (p *parts) work(ctx context.Context, sent func(remote.SessionPart)) {
 	}
 }
 
-// next takes a part to be sent. There is none after a failure, nor for a worker
-// that is one too many by now.
+// next returns the next part to send. It returns none after a failure, or if there are too many
+// workers.
 func (p *parts) next() (part remote.SessionPart, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +124,7 @@ func (p *parts) next() (part remote.SessionPart, ok bool) {
 	return part, false
 }
 
-// done notes what came of a part, and tells whether the server has it.
+// done records the result of a part, and reports whether the server has the part.
 func (p *parts) done(part remote.SessionPart, f *Failure) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// The parts that are sent at a time have 64 MiB together at most.
+// The parts in flight total at most 64 MiB.
 func TestPartsInFlightAreBounded(t *testing.T) {
 	for _, tc := range []struct {
 		connections, room int

@@ -17,36 +17,36 @@ import (
 	"godwit/transfer/remote"
 )
 
-// MaxAnswer is how much of the body of an answer to an upload is kept, in bytes.
+// MaxAnswer is how many bytes of the response body of an upload are kept.
 const MaxAnswer = 64 << 10
 
-// answerTimeout is how long the whole of an answer to an upload may take. Some
-// services begin it before they have put the parts of an object together.
+// answerTimeout is how long the whole response to an upload may take. Some services begin the
+// response before they have assembled the parts of an object.
 const answerTimeout = 15 * time.Minute
 
-// Reply is a complete answer to one request of an upload.
+// Reply is a complete response to one request of an upload.
 type Reply struct {
 	URL    *url.URL
 	Status int
 	Header http.Header
 	Body   []byte
-	// size of the whole body, or content.UnknownSize.
+	// size is the length of the whole body, or content.UnknownSize.
 	size int64
-	// Broken: the body did not come whole. sent: some of the content was sent to
-	// have the answer. left is how many bytes were not.
+	// Broken means that the response body is incomplete. sent means that some content was sent
+	// before the response arrived, and Left is the number of unsent bytes.
 	Broken, sent bool
 	Left         int64
 }
 
-// OK tells that the status is a success.
+// OK reports whether the status is 2xx.
 func (r *Reply) OK() bool { return r.Status >= 200 && r.Status < 300 }
 
-// Accepted tells that the request was carried out. 303 says so too, and where to
-// look for what came of it (RFC 9110, section 15.4.4).
+// Accepted reports whether the request was executed. A 303 means that too, and points to the result
+// (RFC 9110, section 15.4.4).
 func (r *Reply) Accepted() bool { return r.OK() || r.Status == http.StatusSeeOther }
 
-// whole is the reply, unless it takes content that it did not wait for without
-// saying that it needs no more.
+// whole returns the reply, or a failure if the server accepted the request before all content was
+// sent and did not declare the upload complete.
 func (r *Reply) whole() (*Reply, *Failure) {
 	if !r.Accepted() || r.Left == 0 || Complete(r.Header) {
 		return r, nil
@@ -54,12 +54,12 @@ func (r *Reply) whole() (*Reply, *Failure) {
 	return nil, r.Failed(errcode.UploadIncomplete, "the server answered %d when %d bytes were still to be sent", r.Status, r.Left)
 }
 
-// Answer is what users see of a reply.
+// Answer returns the part of a reply that users see.
 func (r *Reply) Answer() *Answer {
 	return &Answer{Shown: answers.Shown(r.URL, r.Status, r.Header), Body: r.Body, Size: r.size}
 }
 
-// Located is the answer with where the result is to be found, without a query.
+// Located is like Answer, but adds the location of the result, without its query.
 func (r *Reply) Located() *Answer {
 	a := r.Answer()
 	if locations := r.Header["Location"]; len(locations) == 1 {
@@ -70,22 +70,22 @@ func (r *Reply) Located() *Answer {
 	return a
 }
 
-// Failed is the failure of an answer that is of no use.
+// Failed returns the failure for an unusable response.
 func (r *Reply) Failed(code errcode.Code, format string, args ...any) *Failure {
 	e := SendError(errcode.Errorf(code, format, args...), r.URL)
 	e.Status = r.Status
 	return &Failure{Err: e, Sent: r.sent, Answer: r.Answer()}
 }
 
-// Forgotten is the failure of an answer that says that there is no such upload.
+// Forgotten returns the failure for a response that reports that the upload does not exist.
 func (r *Reply) Forgotten() *Failure {
 	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it answered %d", r.Status)
 	f.Lost = true
 	return f
 }
 
-// Refused is the failure of a reply that does not take what was sent. Whether a
-// server that broke down has carried the request out nobody knows.
+// Refused returns the failure for a reply that rejects the request. If the server broke down, it is
+// unknown whether the request was executed.
 func (r *Reply) Refused() *Failure {
 	e := answers.Refusal(r.Status, r.Header, time.Now())
 	switch r.Status {
@@ -105,8 +105,8 @@ func (r *Reply) Refused() *Failure {
 	return f
 }
 
-// read takes what is kept of an answer's body. That the rest does not come is no
-// failure: the status counts.
+// read reads the part of the response body that is kept. An incomplete body is not a failure,
+// because the status decides.
 func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	most := time.AfterFunc(answerTimeout, panics.Guard(x.Context, func() { x.Cancel(network.ErrStall) }))
 	defer most.Stop()
@@ -122,7 +122,7 @@ func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	}
 }
 
-// touching starts a timer anew at each read.
+// touching resets a timer at each read.
 type touching struct {
 	io.Reader
 	timer *time.Timer
@@ -135,7 +135,7 @@ func (t *touching) Read(p []byte) (int, error) {
 	return t.Reader.Read(p)
 }
 
-// Complete tells that Upload-Complete is the Boolean true.
+// Complete reports whether Upload-Complete is the Boolean true.
 func Complete(h http.Header) bool {
 	item, err := httpsfv.UnmarshalItem(h.Values("Upload-Complete"))
 	if err != nil {

@@ -15,51 +15,51 @@ import (
 type Upload struct {
 	// URL is canonical. It may carry a secret query.
 	URL string
-	// Method is that of the protocols that send everything in one request.
+	// Method is the HTTP method for the protocols that send everything in one request.
 	Method string
-	// Headers are the user's; they are sent to the exact origin of URL only.
+	// Headers are the user's headers. They are sent only to the exact origin of URL.
 	Headers []remote.Header
 	// Network is how the server is reached.
 	Network remote.Network
-	// ContentType is that of the content, unless Headers have one; Name is what
-	// it may be called at the server, "" for nothing.
+	// ContentType is the media type of the content, unless Headers sets one. Name is a file name to
+	// suggest to the server, or "".
 	ContentType, Name string
 	// Size of the content in bytes.
 	Size int64
 	// SHA256 of the content in hex; "" when it is not known.
 	SHA256 string
-	// Replace allows an upload to a file server to take the place of what exists. Mode
-	// has the permissions of the source, 0 before the content was opened or where there
-	// are none; it may be nil.
+	// Replace allows an upload to a file server to replace an existing file. Mode, which may be
+	// nil, returns the permissions of the source, or 0 if the content has not been opened yet or
+	// has no permissions.
 	Replace bool
 	Mode    func() fs.FileMode
-	// Outgoing is what the user wants of the protocol.
+	// Outgoing holds the user's protocol options.
 	Outgoing request.Outgoing
-	// PartSize is the wanted number of bytes of one request, 0 for the
-	// protocol's own; Connections how many there may be at a time, 0 for the
-	// protocol's own.
+	// PartSize is the preferred size of one request in bytes, and Connections is the number of
+	// concurrent requests. For both, 0 selects the protocol's default.
 	PartSize    int64
 	Connections int
-	// Session is what is known so far.
+	// Session is the known state of the session.
 	Session remote.Session
-	// Open delivers length bytes of the content from offset on. A
-	// *errcode.Error of it is what the call fails with.
+	// Open returns length bytes of the content, starting at offset. If it returns an
+	// *errcode.Error, the upload call fails with that error.
 	Open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 	// OpenQuietly is Open for bytes that are not sent: they are neither counted nor limited. It may
 	// be nil; see [Upload.Reread].
 	OpenQuietly func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// Finishing tells that no further request with content is to be begun; nil
-	// for never. Send then fails with server.stopping.
+	// Finishing, if not nil, reports whether the upload must not begin another request with
+	// content. Send then fails with server.stopping.
 	Finishing func() bool
-	// MostConnections is how many connections the host has room for now, 0 for no
-	// bound, as nil.
+	// MostConnections returns how many connections the host currently allows. A result of 0 or a
+	// nil function means no limit.
 	MostConnections func() int
-	// Connected is told how many connections with content there are, one more before
-	// MostConnections is asked whether it may be opened; nil if nobody wants to know.
+	// Connected, if not nil, is called with the number of connections that carry content. A new
+	// connection is counted before MostConnections is asked whether it may be opened.
 	Connected func(n int)
 }
 
-// Reread returns length bytes of the content from offset on, to compare them with the server's.
+// Reread returns length bytes of the content, starting at offset, for comparison with the server's
+// copy.
 func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadCloser, error) {
 	if d.OpenQuietly == nil {
 		return d.Open(ctx, offset, length)
@@ -67,8 +67,7 @@ func (d *Upload) Reread(ctx context.Context, offset, length int64) (io.ReadClose
 	return d.OpenQuietly(ctx, offset, length)
 }
 
-// AtATime is how many requests with content there may be at a time, where the protocol
-// makes own ones by itself.
+// AtATime returns how many requests with content may run at a time. own is the protocol's default.
 func (d *Upload) AtATime(own int) int {
 	n := own
 	if d.Connections > 0 {
@@ -82,34 +81,32 @@ func (d *Upload) AtATime(own int) int {
 	return n
 }
 
-// Progress is told how an upload gets on. Its functions may be called by several
-// goroutines.
+// Progress receives the progress of an upload. Its functions may be called by several goroutines.
 type Progress struct {
-	// Confirmed says that the server has the first offset bytes.
+	// Confirmed reports that the server has the first offset bytes.
 	Confirmed func(offset int64, expires time.Time)
 	// Synced is Confirmed for bytes that the server has written to its disk. If it is nil, Confirmed
 	// is called instead.
 	Synced func(offset int64)
-	// PartSent says that it has one part more; its CRC64 is not set.
+	// PartSent reports that the server has received another part. The part's CRC64 is not set.
 	PartSent func(remote.SessionPart)
 }
 
-// Choice is the protocol that a server speaks, and how that was found out.
+// Choice is the protocol that a server supports, and how it was detected.
 type Choice struct {
 	Protocol remote.Protocol
 	Reason   string
 }
 
-// Opened is what came of making a session.
+// Opened is the result of creating a session.
 type Opened struct {
-	// Session has a Protocol where another one than the Upload's is to be used,
-	// with its Reason.
+	// Session has Protocol and Reason set if the upload must switch to a different protocol.
 	remote.Session
 	// Answer is set when the server needs nothing more.
 	Answer *Answer
 }
 
-// Found is what a server has of an upload.
+// Found describes how much of an upload the server has.
 type Found struct {
 	Offset  int64
 	Expires time.Time
@@ -117,22 +114,22 @@ type Found struct {
 	Answer *Answer
 }
 
-// Answer is what a server said to an upload.
+// Answer is a server's response to an upload.
 type Answer struct {
 	// Shown is the part that is safe to show.
 	Shown remote.Response
-	// Body is the beginning of the answer's body, at most MaxAnswer bytes; Size
-	// is how long it was, or content.UnknownSize.
+	// Body is the beginning of the response body, at most MaxAnswer bytes. Size is the length of
+	// the whole body, or content.UnknownSize.
 	Body []byte
 	Size int64
 }
 
-// Failure is why a request of an upload did not do.
+// Failure describes why a request of an upload failed.
 type Failure struct {
 	Err *errcode.Error
-	// Unknown: the server may have carried it out. Lost: it has forgotten the
-	// session. Sent: some of the content was sent.
+	// Unknown means that the server may have executed the request. Lost means that the server has
+	// forgotten the session. Sent means that some content was sent.
 	Unknown, Lost, Sent bool
-	// Answer is what the server said, nil if nothing.
+	// Answer is the server's response, or nil if there was none.
 	Answer *Answer
 }

@@ -14,10 +14,10 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// interopVersion is that of the draft that the server speaks.
+// interopVersion is the version of the draft that the server implements.
 const interopVersion = "8"
 
-// tellEvery is how many bytes pass between two informational answers.
+// tellEvery is the number of bytes between two informational responses.
 const tellEvery = 256 << 10
 
 // NewIETF starts a server of resumable uploads for HTTP
@@ -27,7 +27,7 @@ func NewIETF(tb testing.TB, opts Options) *Server {
 	return webtest.StartFor(tb, opts, startIETF)
 }
 
-// startIETF starts the same; the caller closes it.
+// startIETF is like NewIETF, but the caller must close the server.
 func startIETF(opts Options) (*Server, error) {
 	return start(opts, func(s *Server) http.HandlerFunc { return (&ietfServer{s}).serve })
 }
@@ -63,7 +63,7 @@ func (t *ietfServer) options(w http.ResponseWriter) {
 	w.WriteHeader(status)
 }
 
-// limit says what is allowed.
+// limit announces the server's limits.
 func (t *ietfServer) limit(w http.ResponseWriter) {
 	var all []string
 	for _, l := range []struct {
@@ -134,7 +134,7 @@ func (t *ietfServer) create(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// informed sends an informational answer with the headers that are set.
+// informed sends an informational response with the headers set so far.
 func informed(w http.ResponseWriter) {
 	w.Header().Set("Upload-Draft-Interop-Version", interopVersion)
 	w.WriteHeader(104)
@@ -219,11 +219,11 @@ func problem(w http.ResponseWriter, status int, name string) {
 	_, _ = fmt.Fprintf(w, `{"type":"https://iana.org/assignments/http-problem-types#%s","title":"refused"}`, name)
 }
 
-// append takes the body and answers.
+// append stores the request body and responds.
 func (t *ietfServer) append(w http.ResponseWriter, r *http.Request, u *upload, complete bool) {
 	before, last := u.offset, u.offset
 	digest := r.Header.Get("Content-Digest")
-	// What is damaged or cut is not kept if it has a digest: nobody could tell.
+	// A damaged or truncated body is discarded if it has a digest, because it cannot be verified.
 	kept := digest == ""
 	interim := t.interim() && kept && r.Method == http.MethodPatch
 	defer func() {
@@ -257,7 +257,7 @@ func (t *ietfServer) append(w http.ResponseWriter, r *http.Request, u *upload, c
 // field is the value of a Content-Digest or Repr-Digest.
 func field(r io.Reader) string {
 	h := sha256.New()
-	// Reading what was written does not fail.
+	// Reading stored content cannot fail.
 	_, _ = io.Copy(h, r)
 	return "sha-256=:" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"
 }

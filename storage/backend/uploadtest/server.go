@@ -1,4 +1,4 @@
-// Package uploadtest has servers for resumable uploads, of tus and of HTTP, that misbehave on command.
+// Package uploadtest provides tus and IETF resumable upload servers that misbehave on demand.
 package uploadtest
 
 import (
@@ -12,100 +12,98 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Options describe a server for uploads when it is made.
+// Options configure a new upload server.
 type Options struct {
-	// TLS serves https, HTTP2 offers HTTP/2 with it.
+	// TLS serves https. HTTP2 also offers HTTP/2 over TLS.
 	TLS, HTTP2 bool
-	// Addr is where it listens, 127.0.0.1:0 when empty.
+	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
 	// Dir is where content is kept, one file for each upload; in memory when
 	// empty.
 	Dir string
-	// Extensions are those of tus, all that the server has when nil.
+	// Extensions lists the tus extensions to offer; nil means all that the server implements.
 	Extensions []string
-	// Algorithms are those of the tus checksum extension, sha1 and sha256 when
-	// nil.
+	// Algorithms lists the algorithms of the tus checksum extension; nil means sha1 and sha256.
 	Algorithms []string
 	// MaxSize, MaxAppend and MinAppend are limits in bytes, 0 for none.
 	MaxSize, MaxAppend, MinAppend int64
-	// Expires is how long an upload is said to be kept, 0 for nothing said.
+	// Expires is the announced lifetime of an upload; 0 announces none.
 	Expires time.Duration
-	// Faults is how it begins.
+	// Faults holds the initial faults.
 	Faults Faults
 }
 
-// Faults is everything that a test can command of a server for uploads.
-// The zero value is a server without faults. Times may be [webtest.Always].
+// Faults lists the faults that a test can inject into an upload server. The zero value is a server
+// without faults. Repeat counts may be [webtest.Always].
 type Faults struct {
-	// Status answers requests of Method ("" for any but OPTIONS) with that status
-	// before anything is read, StatusTimes times, after the first StatusAfter
-	// ones, with RetryAfter as sent if it is not empty.
+	// Status is returned, before the body is read, for requests with Method ("" for any but
+	// OPTIONS). It applies StatusTimes times, after the first StatusAfter requests. RetryAfter, if
+	// not empty, is sent verbatim.
 	Status      int
 	StatusTimes int
 	StatusAfter int
 	Method      string
 	RetryAfter  string
-	// OptionsStatus answers OPTIONS with that status.
+	// OptionsStatus is the status returned for OPTIONS.
 	OptionsStatus int
-	// CutAfter ends the connection after so many bytes of a request that adds
-	// some, keeping them, CutTimes times.
+	// CutAfter closes the connection after this many bytes of an append request, and keeps those
+	// bytes. It applies CutTimes times.
 	CutAfter int64
 	CutTimes int
-	// LoseReplies carries out so many requests of LoseMethod and ends the
-	// connection instead of answering.
+	// LoseReplies is the number of LoseMethod requests that the server executes and then closes the
+	// connection instead of responding.
 	LoseReplies int
 	LoseMethod  string
-	// Locked answers HEAD and PATCH with 423, so many times.
+	// Locked is the number of HEAD and PATCH requests that get status 423.
 	Locked int
-	// KeepLess drops the last bytes of a request that adds some and says so,
-	// KeepTimes times.
+	// KeepLess is the number of bytes dropped from the end of an append request; the response
+	// reports the lower offset. It applies KeepTimes times.
 	KeepLess  int64
 	KeepTimes int
-	// Lie is added to the offset that an answer to PATCH names, LieTimes times.
+	// Lie is added to the offset in a response to PATCH, LieTimes times.
 	Lie      int64
 	LieTimes int
-	// Damage flips a bit of what arrives by so many requests.
+	// Damage is the number of requests in whose content one bit is flipped.
 	Damage int
-	// NoPatch answers PATCH with 405: POST with X-HTTP-Method-Override is taken.
+	// NoPatch rejects PATCH with 405. POST with X-HTTP-Method-Override is still accepted.
 	NoPatch bool
-	// ForgetParts removes partial uploads once they were put together.
+	// ForgetParts removes partial uploads after they are concatenated.
 	ForgetParts bool
-	// Location, in place of that of the upload made.
+	// Location, if set, replaces the location of a created upload.
 	Location string
-	// NoInterim sends no informational answers.
+	// NoInterim suppresses informational responses.
 	NoInterim bool
-	// ResultStatus is what the complete upload is answered with, 200 when 0.
+	// ResultStatus is the status returned for a complete upload; 0 means 200.
 	ResultStatus int
-	// NoComplete leaves Upload-Complete out of answers to PATCH.
+	// NoComplete omits Upload-Complete from responses to PATCH.
 	NoComplete bool
-	// MaxBody answers 413 to requests with more bytes, as a proxy does; 0 for
-	// none.
+	// MaxBody rejects larger requests with 413, as a proxy does; 0 means no limit.
 	MaxBody int64
 }
 
 // Stored is an upload that a server has.
 type Stored struct {
-	// Path is that of its URL.
+	// Path is the path of the upload's URL.
 	Path string
-	// Offset is how many bytes it has, Length how many it is to have.
+	// Offset is the number of bytes received, and Length is the expected total.
 	Offset, Length int64
-	// Partial is a part of another upload; Complete, that nothing is missing.
+	// Partial marks a part of another upload. Complete means that all bytes were received.
 	Partial, Complete bool
 	// Metadata is the Upload-Metadata (tus) or the Content-Disposition.
 	Metadata string
-	// ContentType is that of the creation.
+	// ContentType is the content type of the creation request.
 	ContentType string
-	// SHA256 is the digest of what it has, in lower-case hex.
+	// SHA256 is the digest of the received bytes, in lower-case hex.
 	SHA256 string
 }
 
-// Server is a running server for uploads: of tus, or of resumable uploads for
-// HTTP. It takes what its specification allows, and notes what a client does
-// against it. Its methods may be called from any goroutine.
+// Server is a running tus or IETF resumable upload server. It accepts the requests that its
+// specification allows, and records violations by clients. Its methods may be called from any
+// goroutine.
 type Server struct {
 	webtest.Server
 	opts Options
-	// connections are those that are open.
+	// connections counts the open connections.
 	connections sync.WaitGroup
 
 	mu         sync.Mutex // guards what follows
@@ -118,7 +116,7 @@ type Server struct {
 	conflicts  int
 }
 
-// Path is where uploads are made.
+// Path is the path at which uploads are created.
 const Path = "/files/"
 
 func start(opts Options, serve func(*Server) http.HandlerFunc) (*Server, error) {
@@ -152,7 +150,7 @@ func (s *Server) Close() {
 	}
 }
 
-// URL is where uploads are made.
+// URL returns the URL at which uploads are created.
 func (s *Server) URL() string { return s.Server.URL(Path) }
 
 // Set changes the faults of requests that begin from now on.
@@ -162,8 +160,8 @@ func (s *Server) Set(change func(*Faults)) {
 	change(&s.faults)
 }
 
-// Forget makes the uploads whose URLs end in suffix, all when empty, answer with
-// status from now on: 404 or 410.
+// Forget makes the uploads whose URLs end in suffix respond with status, 404 or 410, from now on.
+// An empty suffix matches all uploads.
 func (s *Server) Forget(status int, suffix string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -174,7 +172,7 @@ func (s *Server) Forget(status int, suffix string) {
 	}
 }
 
-// Violations are what clients did against the specification.
+// Violations returns the clients' violations of the specification.
 func (s *Server) Violations() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -195,15 +193,14 @@ func (s *Server) Received() int64 {
 	return s.received
 }
 
-// Conflicts is how many requests named another offset than the upload has.
+// Conflicts returns how many requests had an offset different from the upload's.
 func (s *Server) Conflicts() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.conflicts
 }
 
-// Uploads lists what the server has, in the order in which it was made, without
-// what it has forgotten.
+// Uploads lists the uploads in order of creation, except the forgotten ones.
 func (s *Server) Uploads() []Stored {
 	s.mu.Lock()
 	order := slices.Clone(s.order)
@@ -219,7 +216,7 @@ func (s *Server) Uploads() []Stored {
 	return all
 }
 
-// violated notes what a client did against the specification.
+// violated records a client's violation of the specification.
 func (s *Server) violated(r *http.Request, what string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,7 +232,7 @@ func (s *Server) record(r *http.Request) {
 	})
 }
 
-// strikes answers a request with a status on command.
+// strikes responds with an injected status, if one is due.
 func (s *Server) strikes(w http.ResponseWriter, method string, length int64) bool {
 	status, after := s.striking(method, length)
 	if status == 0 {
@@ -268,7 +265,7 @@ func (s *Server) striking(method string, length int64) (status int, after string
 	return 0, ""
 }
 
-// loses ends the connection in place of an answer, on command.
+// loses closes the connection instead of responding, if that fault is due.
 func (s *Server) loses(method string) {
 	s.mu.Lock()
 	lost := s.faults.LoseMethod == method && webtest.Spend(&s.faults.LoseReplies)

@@ -120,7 +120,7 @@ func TestIETFServerTakesWhatIsRight(t *testing.T) {
 		resp.Header.Get("Upload-Complete") != "?1" {
 		t.Errorf("%+v", resp)
 	}
-	// Everything may come with the creation.
+	// The creation request may carry the whole content.
 	resp = ask(t, "PUT", s.URL(), "hello", append(interop, "Upload-Complete", "?1", "Upload-Length", "5")...)
 	if body, err := io.ReadAll(resp.Body); err != nil || !bytes.Equal(body, []byte(`{"size":5}`)) {
 		t.Errorf("%s %v", body, err)
@@ -161,7 +161,7 @@ func TestIETFServerNotesWhatIsWrong(t *testing.T) {
 	}
 }
 
-// halting delivers some bytes and then waits for its end.
+// halting delivers some bytes and then blocks until it is ended.
 type halting struct {
 	first io.Reader
 	end   chan struct{}
@@ -175,7 +175,7 @@ func (h halting) Read(p []byte) (int, error) {
 	return 0, errors.New("given up")
 }
 
-// A request that its client has given up does not keep an upload from others.
+// A request that its client has abandoned does not block other requests for the upload.
 func TestResumableServerEndsOldRequests(t *testing.T) {
 	s := NewTus(t, Options{})
 	version := []string{"Tus-Resumable", "1.0.0"}

@@ -97,7 +97,7 @@ func (t *tusServer) options(w http.ResponseWriter) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// post makes an upload, or puts uploads together.
+// post creates an upload or concatenates uploads.
 func (t *tusServer) post(w http.ResponseWriter, r *http.Request) {
 	concat := r.Header.Get("Upload-Concat")
 	parts, final := strings.CutPrefix(concat, "final;")
@@ -161,7 +161,7 @@ func (t *tusServer) create(w http.ResponseWriter, r *http.Request, length int64,
 	w.WriteHeader(http.StatusCreated)
 }
 
-// parts finds the uploads that are to be put together.
+// parts finds the uploads to concatenate.
 func (t *tusServer) parts(r *http.Request, urls []string) (found []*upload, status int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -200,7 +200,7 @@ func (t *tusServer) expires(w http.ResponseWriter) {
 	}
 }
 
-// resource answers requests to an upload.
+// resource handles the requests for an existing upload.
 func (t *tusServer) resource(w http.ResponseWriter, r *http.Request, method string) {
 	u, ok := t.take(w, r)
 	if !ok {
@@ -263,7 +263,7 @@ func (t *tusServer) patch(w http.ResponseWriter, r *http.Request, u *upload) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// append takes the body; a chunk with a checksum whole or not at all.
+// append stores the request body. A chunk with a checksum is stored whole or not at all.
 func (t *tusServer) append(w http.ResponseWriter, r *http.Request, u *upload, sum *checksum) bool {
 	before := u.offset
 	whole := false
@@ -298,7 +298,7 @@ type checksum struct {
 }
 
 func (c *checksum) fits(r io.Reader) bool {
-	// Reading what was written does not fail.
+	// Reading stored content cannot fail.
 	_, _ = io.Copy(c.hash, r)
 	return slices.Equal(c.hash.Sum(nil), c.want)
 }
@@ -323,7 +323,7 @@ func (t *tusServer) checksum(r *http.Request) (sum *checksum, bad bool) {
 	return nil, true
 }
 
-// readerAt reads content from anywhere.
+// readerAt reads content at any offset.
 type readerAt struct{ *bytesHeld }
 
 // ReadAt implements io.ReaderAt.

@@ -21,8 +21,8 @@ import (
 // pieceSize is how much is read of a request at a time, in bytes.
 const pieceSize = 32 << 10
 
-// upload is one that was made. The request that has busy may use it; the server's
-// mutex guards gone and interrupt.
+// upload is a created upload. Only the request that holds busy may use it; the server's mutex
+// guards gone and interrupt.
 type upload struct {
 	s    *Server
 	path string
@@ -70,7 +70,7 @@ func (b *bytesHeld) close() {
 	}
 }
 
-// make makes an upload of length bytes.
+// make creates an upload of length bytes.
 func (s *Server) make(length int64) (*upload, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +88,7 @@ func (s *Server) make(length int64) (*upload, error) {
 	return u, nil
 }
 
-// location is where an upload is said to be.
+// location returns the location that the server reports for an upload.
 func (u *upload) location() string {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -98,8 +98,8 @@ func (u *upload) location() string {
 	return u.path
 }
 
-// take gives a request an upload for itself. An earlier request that is still
-// under way is ended: its client has given it up.
+// take gives a request exclusive use of an upload. An earlier request that is still running is
+// aborted, because its client has abandoned it.
 func (s *Server) take(w http.ResponseWriter, r *http.Request) (*upload, bool) {
 	s.mu.Lock()
 	u := s.uploads[r.URL.Path]
@@ -134,7 +134,7 @@ func (u *upload) release() {
 	u.busy.Unlock()
 }
 
-// forget makes an upload answer with 404.
+// forget makes an upload respond with 404.
 func (u *upload) forget() {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -143,7 +143,7 @@ func (u *upload) forget() {
 
 func (u *upload) stored() Stored {
 	h := sha256.New()
-	// Reading what was written does not fail.
+	// Reading stored content cannot fail.
 	_, _ = io.Copy(h, u.content.reader(u.offset))
 	return Stored{
 		Path: u.path, Offset: u.offset, Length: u.length, Partial: u.partial, Complete: u.complete,
@@ -153,8 +153,8 @@ func (u *upload) stored() Stored {
 
 var errTooMuch = errors.New("more bytes than the upload is to have")
 
-// receive appends the body of a request and tells told now and then how far it
-// is. What came before an interruption is kept. A cut on command does not return.
+// receive appends the body of a request, and calls told periodically with the offset. Bytes
+// received before an interruption are kept. After an injected cut, receive does not return.
 func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 	piece := make([]byte, pieceSize)
 	var came int64
@@ -188,8 +188,8 @@ func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 	}
 }
 
-// cutBefore is how much may be read before the cut, at most n; at the cut it ends
-// the connection.
+// cutBefore returns how many bytes, at most n, may be read before the cut. At the cut it closes the
+// connection.
 func (u *upload) cutBefore(came, n int64) int64 {
 	u.s.mu.Lock()
 	f := &u.s.faults
@@ -207,7 +207,8 @@ func (u *upload) cutBefore(came, n int64) int64 {
 	panic(http.ErrAbortHandler)
 }
 
-// dropped takes back the end of the came bytes that were added, on command.
+// dropped discards the last of the bytes just received, if that fault is due. came is the number of
+// bytes received.
 func (u *upload) dropped(came int64) {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -216,7 +217,7 @@ func (u *upload) dropped(came int64) {
 	}
 }
 
-// lied is the offset that an answer names.
+// lied returns the offset to report in a response.
 func (u *upload) lied() int64 {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()
@@ -232,7 +233,7 @@ func natural(h http.Header, name string) (int64, bool) {
 	return n, err == nil && n >= 0 && len(h.Values(name)) == 1
 }
 
-// pathOf is that of an absolute or relative URL.
+// pathOf returns the path of an absolute or relative URL.
 func pathOf(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil {

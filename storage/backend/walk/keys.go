@@ -15,14 +15,14 @@ import (
 const lookahead = 2000
 
 // Keys yields the entries of a place whose server lists all paths itself, usually in byte order.
-// The server may leave out the paths up to after. The path of a folder ends in a slash.
+// The server may omit the paths up to the argument after. The path of a folder ends in a slash.
 type Keys func(ctx context.Context, after string) iter.Seq2[backend.Info, error]
 
-// errUnsorted says that keys are out of order while none has been yielded.
+// errUnsorted means that keys were found out of order before any key was yielded.
 var errUnsorted = errors.New("the keys are not sorted")
 
-// List implements [backend.Lister] for keys. If the first keys are out of order, all are sorted
-// first. Disorder that shows later is the error list.unsorted.
+// List implements [backend.Lister] for keys. If the first keys are out of order, all keys are
+// sorted before any is yielded. A later key that is out of order causes the error list.unsorted.
 func (k Keys) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		stopped := false
@@ -53,7 +53,7 @@ func (k Keys) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[back
 	}
 }
 
-// inSkipped reports whether a path lies in a folder that is left out.
+// inSkipped reports whether a path is in a skipped folder.
 func inSkipped(path string, opts backend.ListOptions) bool {
 	for i := 0; opts.Skip != nil && i < len(path); i++ {
 		if path[i] == '/' && opts.Skip(path[:i+1]) {

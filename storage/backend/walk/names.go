@@ -30,12 +30,12 @@ func unsafeName() error {
 	return errcode.Errorf(errcode.ListName, `the name is not listed because it has a misplaced slash, a zero byte, or "." or ".." as an element`)
 }
 
-// hidden reports whether an entry is left out of a listing.
+// hidden reports whether an entry is omitted from a listing.
 func hidden(entry backend.Info, opts backend.ListOptions) bool {
 	return !entry.Dir && temporary(path.Base(entry.Path)) || opts.Skip != nil && opts.Skip(entry.Path)
 }
 
-// temporary reports whether a name is that of a file that godwit writes beside a destination, or to
+// temporary reports whether a name belongs to a file that godwit writes beside a destination or to
 // test a folder.
 func temporary(name string) bool {
 	if !strings.HasPrefix(name, ".") {

@@ -55,8 +55,8 @@ func Place(ctx context.Context, backends *backend.Resolver, at backend.Location,
 	}
 }
 
-// statFile describes the file at a URL that could not be listed as a folder because of failure. It
-// returns failure if there is no such file.
+// statFile describes the file at a URL that could not be listed as a folder. The argument failure
+// is the listing's error, which statFile returns if there is no such file.
 func statFile(ctx context.Context, backends *backend.Resolver, at backend.Location, place locator.Location, failure error) (backend.Info, error) {
 	name, code := path.Base(place.Path), backend.AsError(failure).Code
 	if !slices.Contains(refusalsOfFiles, code) || !safeName(name) {
@@ -89,8 +89,8 @@ var refusalsOfFiles = []errcode.Code{
 	errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.StoreDenied, errcode.Status,
 }
 
-// statPage describes what a web server has at a URL. A server also responds to the URL of a folder:
-// with a redirect to a URL that ends in a slash or, if htmlIsFolder is set, with a page.
+// statPage describes the resource at a URL of a web server. A folder is recognized by a redirect to
+// a URL that ends in a slash or, if htmlIsFolder is set, by an HTML page.
 func statPage(ctx context.Context, b backend.Backend, at backend.Location, htmlIsFolder bool) (backend.Info, error) {
 	req := at.Request()
 	req.Whole = true

@@ -16,7 +16,7 @@ import (
 
 const (
 	// sortMemory is how many bytes of entries one listing keeps in memory. Each open folder may
-	// keep minSortMemory in any case.
+	// always keep minSortMemory.
 	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
 	// itemOverhead is the memory of an item without its strings.
@@ -33,7 +33,7 @@ type item struct {
 
 func byPath(a, b item) int { return strings.Compare(a.Path, b.Path) }
 
-// sorter sorts items by path. What exceeds its limit goes to a temporary file in sorted runs.
+// sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
 type sorter struct {
 	// limit and held are bytes of memory.
 	limit, held int

@@ -1,7 +1,7 @@
-// Package walk turns what servers report into listings as [backend.Lister] promises them: in byte
+// Package walk turns server responses into the listings that [backend.Lister] promises: in byte
 // order, in bounded memory, and without unsafe names.
 //
-// [Tree] is for places that have folders, [Keys] for those that have a flat list of keys.
+// [Tree] is for places that have folders, and [Keys] is for places that have a flat list of keys.
 package walk
 
 import (
@@ -22,10 +22,10 @@ import (
 const (
 	// maxDepth is how many levels of folders are read.
 	maxDepth = 512
-	// loopRepeats is how often a folder must contain itself to count as a loop. Linux follows at
-	// most 40 links in a path.
+	// loopRepeats is how many times a folder must contain itself to be treated as a loop. Linux
+	// follows at most 40 links in a path.
 	loopRepeats = 32
-	// attempts is how often a folder is read if the errors are transient.
+	// attempts is how many times a folder is read if the errors are transient.
 	attempts      = 3
 	retryDelay    = 200 * time.Millisecond
 	maxRetryAfter = 30 * time.Second
@@ -42,7 +42,7 @@ type Tree struct {
 	ReportsLinks bool
 }
 
-// List implements [backend.Lister] for a tree. It reads no folder that lies before opts.After.
+// List implements [backend.Lister] for a tree. It reads no folder that sorts before opts.After.
 func (t Tree) List(ctx context.Context, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	return func(yield func(backend.Info, error) bool) {
 		w := &walker{Tree: t, opts: opts, yield: yield}
@@ -59,7 +59,7 @@ type walker struct {
 	yield func(backend.Info, error) bool
 	// stopped is set when the caller wants no more entries.
 	stopped bool
-	// open are the folders from the listed one down to the current one.
+	// open holds the folders on the path from the listed folder to the current folder.
 	open []*folder
 }
 
@@ -135,11 +135,12 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	return f, nil
 }
 
-// checkLoop returns an error for a link to a folder above that the server reports as a folder. Such
-// a folder has the entries of the folder above, however often the path between both is repeated.
+// checkLoop returns an error for a link to an ancestor folder that the server reports as a folder.
+// Such a folder has the same entries as the ancestor, however often the path between them is
+// repeated.
 func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	same := func(other *folder) bool { return other.count == f.count && other.sum == f.sum }
-	// A loop through folders of one entry yields nothing, and ends at maxDepth.
+	// A loop through folders with a single entry yields nothing, and ends at maxDepth.
 	if w.ReportsLinks || f.count < 2 {
 		return nil
 	}
@@ -166,7 +167,7 @@ func (w *walker) wanted(entry item) bool {
 	return (entry.Path > w.opts.After || leadsToAfter) && !hidden(entry.Info, w.opts)
 }
 
-// read reads a folder, again after transient errors, and keeps the entries that keep selects.
+// read reads a folder, retrying after transient errors, and keeps the entries that keep selects.
 func (w *walker) read(ctx context.Context, dir string, keep func(item) bool) (*folder, error) {
 	for attempt := 1; ; attempt++ {
 		f, err := w.readOnce(ctx, dir, keep)

@@ -12,23 +12,22 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// answer is what is judged of a response: everything but its body.
+// answer holds the parts of a response that are validated: everything but the body.
 type answer struct {
 	status int
 	header http.Header
-	// length is the body's, or content.UnknownSize.
+	// length is the length of the body, or content.UnknownSize.
 	length int64
-	// ranged tells that the request had a Range header, conditional that it had
-	// If-Range as well.
+	// ranged is set if the request had a Range header, and conditional if it also had If-Range.
 	ranged, conditional bool
 	now                 time.Time
-	// resource is what the redirects led to (see content.Validator).
+	// resource identifies the target of the redirects (see content.Validator).
 	resource string
 }
 
-// judge decides whether an answer may be delivered for a request, and as what.
-// Servers say 200 and send a part, or say 206 and send everything: what the
-// headers say of the body counts more than the status.
+// judge decides whether a response may be delivered for a request, and as which range. Some servers
+// send a part with status 200, or everything with 206, so the headers take precedence over the
+// status.
 func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	if !hasContent(a.status) {
 		return nil, refused(req, a)
@@ -55,8 +54,8 @@ func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) 
 	return judgePart(req, a, *cr)
 }
 
-// rangeOf is which part of the content an answer holds, nil for one that has no
-// reason to be a part.
+// rangeOf returns the range of the content that a response holds, or nil if nothing marks the
+// response as partial.
 func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 	values := a.header.Values("Content-Range")
 	if len(values) == 0 && a.status != http.StatusPartialContent {
@@ -72,21 +71,20 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 	case a.length >= 0 && a.length != cr.length():
 		return nil, badRange("Content-Length and Content-Range contradict each other")
 	case a.length < 0 && (a.status != http.StatusPartialContent || encodingOf(a.header) != ""):
-		// It may be everything, or have been encoded on the way, so that the range
-		// counts other bytes.
+		// The body may be the whole content, or may have been encoded in transit so that the range
+		// refers to different bytes.
 		return nil, badRange("the response has no length")
 	}
 	return &cr, nil
 }
 
-// judgeWhole judges an answer that holds everything. At an offset it is returned
-// as what it is, the content from byte 0 with a validator of its own: the caller
-// decides.
+// judgeWhole validates a response that holds the whole content. Even for a request at an offset it
+// returns the content from byte 0, with its own validator, and the caller decides what to do.
 func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	r := response(a)
 	r.Size, r.Length = a.length, a.length
-	// Only GET has ranges (RFC 9110, section 14.2), whatever the answer says. Some
-	// servers answer a request for everything as if it had no range.
+	// Only GET has ranges (RFC 9110, section 14.2), whatever the response claims. Some servers
+	// treat a range that covers everything as no range.
 	r.Ranges = req.Offset == 0 && (req.Method == "" || req.Method == http.MethodGet) &&
 		strings.EqualFold(a.header.Get("Accept-Ranges"), "bytes")
 	if req.Offset > 0 && a.ranged {
@@ -101,10 +99,10 @@ func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Er
 	return r, nil
 }
 
-// errUnlabeled is the cause of refusing a part of which nothing tells the version.
+// errUnlabeled is the cause for refusing a partial response that does not identify its version.
 var errUnlabeled = errors.New("no validator")
 
-// judgePart judges a part (RFC 9110, section 15.3.7).
+// judgePart validates a partial response (RFC 9110, section 15.3.7).
 func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Response, *errcode.Error) {
 	r := response(a)
 	if e := backend.CheckVersion(req.Validator, r.Validator); e != nil {
@@ -124,7 +122,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	case req.Length >= 0 && cr.length() > req.Length:
 		return nil, badRange(fmt.Sprintf("the response has %d bytes, but %d were requested", cr.length(), req.Length))
 	case cr.Total < 0 && req.Size < 0:
-		// More may follow, and only the length of the whole can tell.
+		// More bytes may follow, and only the total size would show that.
 		return nil, badRange("the response does not state the size of the file")
 	}
 	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true
@@ -134,8 +132,9 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	return r, nil
 }
 
-// checkTotal compares the total of a Content-Range, or how far it reaches when that is
-// not told. The same strong entity tag with another size is a lie, not a change.
+// checkTotal compares the expected size with the total of a Content-Range, or with the end of the
+// range if the total is unknown. A different size with the same strong entity tag is a server
+// error, not a change.
 func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	total := max(cr.Total, cr.Last+1)
 	if req.Size < 0 || total == req.Size || cr.Total < 0 && total < req.Size {
@@ -148,7 +147,7 @@ func checkTotal(req *backend.Request, cr contentRange) *errcode.Error {
 	return backend.Changed(text)
 }
 
-// response is what every accepted answer has in common.
+// response returns a Response with the fields that all accepted responses have in common.
 func response(a *answer) *backend.Response {
 	r := &backend.Response{
 		Validator:   validatorOf(a.header, a.now),

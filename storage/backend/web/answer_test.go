@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// part is a request for bytes 10-19 of 100 and the answer that suits it.
+// part returns a request for bytes 10-19 of 100, and a matching response.
 func part() (backend.Request, answer) {
 	v := content.Validator{ETag: `"a"`, LastModified: "Mon, 01 Jan 2024 00:00:00 GMT"}
 	req := backend.Request{Offset: 10, Length: 10, Size: 100, Validator: v}
@@ -85,8 +85,8 @@ func TestJudgingParts(t *testing.T) {
 	}
 }
 
-// Whatever a server answers, what is accepted lies inside of what was asked
-// for, or is the whole from byte 0.
+// For any server response, an accepted range is inside the requested range, or is the whole content
+// from byte 0.
 func TestAcceptedAnswersFitTheRequest(t *testing.T) {
 	number := rapid.Custom(func(t *rapid.T) int64 { return rapid.Int64Range(0, 20).Draw(t, "n") })
 	rapid.Check(t, func(t *rapid.T) {

@@ -15,7 +15,8 @@ import (
 // files above their limit for one response, which is tens of gigabytes.
 const boundedRange = 1 << 30
 
-// refusesOpenRange reports whether a request for the rest of a file may succeed with an end.
+// refusesOpenRange reports whether a refused open-ended range request might succeed as a bounded
+// range.
 func refusesOpenRange(req *backend.Request, e *errcode.Error) bool {
 	return e.Status == http.StatusBadRequest && !req.Whole && req.Length < 0
 }

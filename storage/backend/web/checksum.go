@@ -10,18 +10,18 @@ import (
 	"godwit/transfer/content"
 )
 
-// checksumOf is the digest of the whole content that a server sends along with an
-// accepted answer, the cheapest if there are several. What is unknown or malformed is
-// ignored.
+// checksumOf returns the digest of the whole content from the headers of an accepted response. Of
+// several digests it returns the cheapest to compute. Unknown and malformed digests are ignored.
 func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	if encodingOf(h) != "" {
-		// Something between us and whoever made the digest may have encoded it.
+		// An intermediary may have encoded the content after the digest was computed.
 		return content.Checksum{}
 	}
 	sums := digests{}
 	sums.addList(h["Repr-Digest"])
 	if encodingOf(http.Header{"Content-Encoding": h["X-Goog-Stored-Content-Encoding"]}) == "" {
-		// Else it is of the compressed object, which was decoded on the way.
+		// With a stored encoding, the hash would cover the compressed object, which was decoded in
+		// transit.
 		sums.addList(h["X-Goog-Hash"])
 	}
 	if r.Offset != 0 || r.Length != r.Size {
@@ -31,7 +31,8 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	sums.addList(h["Content-Digest"])
 	sums.add("md5", h.Get("Content-Md5"))
 	if !strings.EqualFold(h.Get("X-Amz-Checksum-Type"), "COMPOSITE") {
-		// A digest of digests ends in -N, which is no base64, where the type is not told.
+		// If the type is not stated, a composite digest is still rejected, because its suffix -N is
+		// not valid base64.
 		for name := range h {
 			if algorithm, found := strings.CutPrefix(name, answers.ChecksumPrefix); found {
 				sums.add(algorithm, h.Get(name))
@@ -48,11 +49,11 @@ func linkedChecksum(h http.Header) content.Checksum {
 	return sum
 }
 
-// digests are by the names of their algorithms.
+// digests maps algorithm names to digests.
 type digests map[string][]byte
 
-// addList takes in fields like "sha-256=BASE64,md5=BASE64"; structured ones have
-// colons around the value (RFC 9530).
+// addList adds fields like "sha-256=BASE64,md5=BASE64". Structured fields have colons around the
+// value (RFC 9530).
 func (d digests) addList(fields []string) {
 	for _, field := range fields {
 		for member := range strings.SplitSeq(field, ",") {

@@ -26,9 +26,10 @@ import (
 type Client struct {
 	// StreamWriter speaks the upload protocols.
 	backend.StreamWriter
-	// OneLogin means that a refused password counts for all folders of a server.
+	// OneLogin means that a refused password is treated as refused for all folders of a server.
 	OneLogin bool
-	// FTP opens the files that redirects to ftp:// and ftps:// lead to. If it is nil, they are refused.
+	// FTP opens the targets of redirects to ftp:// and ftps://. If it is nil, such redirects are
+	// refused.
 	FTP backend.Backend
 	// Cookies has the cookies that each chain of redirects begins with; nil for none.
 	Cookies *cookies.Jar
@@ -46,19 +47,19 @@ func New(routes *network.Routes) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.routes.Close() }
 
-// Open asks for a range of a source and returns an answer that was checked
-// against the request. Errors are *errcode.Error; when ctx ended, they wrap its
-// error. Ctx also bounds reading the body, which the caller closes.
+// Open requests a range of a source and returns a response that was checked against the request.
+// Errors are of type *errcode.Error, and wrap the error of ctx if ctx has ended. ctx also applies
+// to reading the body, which the caller closes.
 //
-// An answer that does not say of which version it is comes again with If-Range,
-// which makes the server compare. Other requests do without: some servers answer
-// it with everything.
+// If a response does not identify its version, the request is repeated with If-Range, which makes
+// the server compare versions. Other requests omit If-Range, because some servers respond to it
+// with the whole content.
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	return c.OpenObserved(ctx, req, nil)
 }
 
-// OpenObserved is [Client.Open] that calls observe, before it returns, for each response of the
-// origin that the credentials are for, including redirects and refusals.
+// OpenObserved is like [Client.Open], but before it returns it calls observe for each response from
+// the origin that the credentials are for, including redirects and refusals.
 func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe func(status int, header http.Header)) (*backend.Response, error) {
 	first, e := begin(&req)
 	if e != nil {
@@ -85,7 +86,7 @@ func (c *Client) OpenObserved(ctx context.Context, req backend.Request, observe 
 	return r, nil
 }
 
-// followOnce is follow that does not repeat a password which the server has just refused.
+// followOnce is like follow, but does not resend a password that the server has just refused.
 func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop) (*backend.Response, *errcode.Error) {
 	if !first.trusted {
 		return c.follow(ctx, req, first)
@@ -104,8 +105,7 @@ func (c *Client) followOnce(ctx context.Context, req *backend.Request, first hop
 	return r, e
 }
 
-// begin checks a request and makes its first hop. Only GET has ranges (RFC 9110,
-// section 14.2).
+// begin checks a request and returns its first hop. Only GET has ranges (RFC 9110, section 14.2).
 func begin(req *backend.Request) (hop, *errcode.Error) {
 	u, e := location.Parse(req.URL)
 	if e != nil {
@@ -138,7 +138,7 @@ func begin(req *backend.Request) (hop, *errcode.Error) {
 	return h, nil
 }
 
-// follow sends a request along a chain of redirects to its answer.
+// follow sends a request and follows its redirects to the final response.
 func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*backend.Response, *errcode.Error) {
 	requested := h.url
 	for redirects := 0; ; redirects++ {
@@ -172,7 +172,8 @@ func (c *Client) follow(ctx context.Context, req *backend.Request, h hop) (*back
 	}
 }
 
-// send makes the request of a hop, and repeats it to answer challenges. Its error may be any.
+// send sends the request of a hop, and repeats it for authentication challenges. Its error may be
+// of any type.
 func (c *Client) send(ctx context.Context, req *backend.Request, h *hop) (*network.Exchange, error) {
 	var auth network.Auth
 	for {
@@ -222,7 +223,7 @@ func (c *Client) sendOnce(ctx context.Context, req *backend.Request, h *hop, aut
 	return x, nil
 }
 
-// patience is how long the answer to a request may take to begin.
+// patience returns how long to wait for the start of the response to a request.
 func (c *Client) patience(req *backend.Request) time.Duration {
 	return c.config.Patience(req.Network, req.Length > 0 && !req.Whole)
 }
@@ -257,7 +258,7 @@ func (c *Client) setHeaders(r *http.Request, req *backend.Request, h *hop) {
 	}
 }
 
-// accept judges the last answer of a chain and takes over its body.
+// accept validates the last response of a chain and takes ownership of its body.
 func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resource string) (*backend.Response, *errcode.Error) {
 	header := x.Response.Header
 	r, e := judge(req, &answer{
@@ -277,7 +278,7 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	config := c.config
 	if !r.Ranges || !r.Validator.Strong() {
-		// Nothing could go on where this answer is given up.
+		// The download could not be resumed if this response were aborted.
 		config.StallTimeout, config.MinRate = max(config.StallTimeout, c.patience(req)), -1
 	}
 	r.Body = x.Body(r.Length, config)

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// contentRange is a parsed Content-Range of bytes. Last is inclusive. An
-// unsatisfied one ("bytes */n") has First = Last = -1.
+// contentRange is a parsed Content-Range in bytes. Last is inclusive. An unsatisfied range ("bytes
+// */n") has First = Last = -1.
 type contentRange struct {
 	First, Last int64
 	// Total is the size of the whole content, or content.UnknownSize.
@@ -17,7 +17,7 @@ type contentRange struct {
 
 func (r contentRange) length() int64 { return r.Last - r.First + 1 }
 
-// whole tells that it covers all of the content.
+// whole reports whether the range covers the whole content.
 func (r contentRange) whole() bool { return r.First == 0 && r.length() == r.Total }
 
 // parseContentRange understands RFC 9110, section 14.4, for the unit "bytes".

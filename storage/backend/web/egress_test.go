@@ -60,7 +60,7 @@ func TestNamesAreJudgedWhenDialled(t *testing.T) {
 	}
 }
 
-// What a name meant when it was submitted does not matter.
+// The address that a name resolved to at submission does not matter.
 func TestRebindingIsDeniedAtTheDial(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	port := o.Addr()[strings.LastIndexByte(o.Addr(), ':'):]

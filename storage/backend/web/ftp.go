@@ -47,9 +47,9 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 	return r, nil
 }
 
-// OpenByGateway asks the HTTP proxy for an ftp:// URL to fetch the file itself, as curl and wget do.
-// Most proxies allow that, but CONNECT only to port 443. The response has the whole file. If the
-// proxy is no such gateway, the error is noTunnel, the proxy's refusal of CONNECT.
+// OpenByGateway asks the HTTP proxy to fetch an ftp:// URL itself, as curl and wget do. Most
+// proxies allow that, but allow CONNECT only to port 443. The response has the whole file. If the
+// proxy is not an FTP gateway, the error is noTunnel, the proxy's refusal of CONNECT.
 func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error) {
 	u, e := location.ParseRemote(req.URL)
 	if e != nil {

@@ -35,8 +35,8 @@ func (c *Client) List(ctx context.Context, at backend.Location, opts backend.Lis
 	}}.List(ctx, opts)
 }
 
-// FileError gives the statuses for a missing file and a refused login the codes that file servers
-// have for them.
+// FileError maps the HTTP statuses for a missing file and a refused login to the error codes that
+// file servers use.
 func FileError(err error) *errcode.Error {
 	e := *backend.AsError(err)
 	switch e.Status {

@@ -23,7 +23,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// What a request says counts before what the client was given.
+// The proxy of a request takes precedence over the proxy of the client.
 func TestProxyOfTheRequest(t *testing.T) {
 	ours, theirs := webtest.New(t, webtest.Options{Size: 10}), webtest.New(t, webtest.Options{Size: 20})
 	c := newClient(t, nil, func(c *network.Config) { c.Network = remote.Network{Proxy: ours.URL(""), NoProxy: "direct.invalid"} })
@@ -40,7 +40,7 @@ func TestProxyOfTheRequest(t *testing.T) {
 	}
 }
 
-// A header that names another host does not lead the proxy there.
+// A Host header that names a different host does not make the proxy connect to that host.
 func TestHostHeaderThroughAProxy(t *testing.T) {
 	var asked, named string
 	proxy := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { asked, named = r.RequestURI, r.Host }))
@@ -130,7 +130,7 @@ func TestCertificates(t *testing.T) {
 	}
 }
 
-// selfSigned makes a certificate for this machine that is its own authority.
+// selfSigned creates a self-signed certificate for this machine.
 func selfSigned(t *testing.T) (certificate, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestNoNetwork tells a missing network from a server that does not answer, and
-// from one family of addresses that has no route.
+// TestNoNetwork distinguishes a missing network from a server that does not respond, and from a
+// single address family without a route.
 func TestNoNetwork(t *testing.T) {
 	v4, v6 := netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("2001:4860:4860::8888")
 	for name, tc := range map[string]struct {

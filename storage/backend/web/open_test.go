@@ -51,7 +51,7 @@ func code(err error) errcode.Code {
 	return ""
 }
 
-// fetch opens and reads everything; the error is of either.
+// fetch opens a source and reads the whole body. The error comes from either step.
 func fetch(t testing.TB, c *Client, req backend.Request) (*backend.Response, []byte, error) {
 	t.Helper()
 	r, err := c.Open(t.Context(), req)
@@ -105,7 +105,8 @@ func TestFirstRequestTellsEverything(t *testing.T) {
 	}
 }
 
-// A server that leaves the validator out of a part is asked to compare it.
+// If a server omits the validator from a partial response, the request is repeated so that the
+// server compares the validator.
 func TestPartsWithoutValidatorAreAskedForAgain(t *testing.T) {
 	old := "Mon, 01 Jan 2024 00:00:00 GMT"
 	date := time.Date(2024, 1, 1, 0, 1, 0, 0, time.UTC)
@@ -136,8 +137,8 @@ func TestPartsWithoutValidatorAreAskedForAgain(t *testing.T) {
 	}
 }
 
-// The rows of the catalogue of servers that are wrong, and what becomes of a
-// request for the part from 5000 on, after a first answer that was right.
+// Each case is a faulty server, with the expected result of a request for the range from byte 5000
+// after a correct first response.
 func TestWrongAnswersAreNeverDelivered(t *testing.T) {
 	type behavior = webtest.Behavior
 	for name, tc := range map[string]struct {
@@ -593,7 +594,7 @@ func TestHTTP2ServerThatDies(t *testing.T) {
 	}
 }
 
-// A part of several requests at a time: each has a connection of its own.
+// Parts are requested concurrently, each on its own connection.
 func TestConcurrentPartsMakeTheWhole(t *testing.T) {
 	const parts = 16
 	o := webtest.New(t, webtest.Options{Seed: 9, Size: parts * testSize})

@@ -17,14 +17,14 @@ import (
 type hop struct {
 	url    *url.URL
 	method string
-	// body delivers what is sent, size bytes; nil for nothing.
+	// body, if not nil, returns the request body of size bytes.
 	body func() (io.ReadCloser, error)
 	size int64
-	// trusted: every hop so far had the origin that the user's credentials are for,
-	// so that they may be sent. Once false it stays false: a chain that comes back may
-	// have been steered.
+	// trusted is set if every hop so far had the origin that the user's credentials are for, so
+	// that they may be sent. Once false it stays false, because another origin may have steered a
+	// chain that returns.
 	trusted bool
-	// unprotected: it may lead from https to http.
+	// unprotected allows a redirect from https to http.
 	unprotected bool
 	// ifRange makes the server compare the validator.
 	ifRange bool
@@ -38,8 +38,8 @@ type hop struct {
 	observe func(status int, header http.Header)
 }
 
-// leadsOn tells that an answer with another status of the same class names a URL
-// to go on with, as 300 does (RFC 9110, section 15.4.1).
+// leadsOn reports whether a 3xx response other than the usual redirects names a URL to follow, as
+// 300 does (RFC 9110, section 15.4.1).
 func leadsOn(status int, h http.Header) bool {
 	return status/100 == 3 && status != http.StatusNotModified && status != http.StatusUseProxy && h.Get("Location") != ""
 }
@@ -72,8 +72,8 @@ func (h hop) next(status int, locations []string) (hop, *errcode.Error) {
 	return n, nil
 }
 
-// loginFor returns the login that takes the place of the user's Authorization header: that of a
-// redirect, or the one that the user has stored for another host.
+// loginFor returns the login that replaces the user's Authorization header: the login from a
+// redirect, or the login that the user has stored for a different host.
 func (c *Client) loginFor(h *hop) (name, password string, ok bool) {
 	name, password, ok = strings.Cut(h.login, ":")
 	if c.config.Login == nil || password != "" || !ok && h.trusted {

@@ -217,13 +217,13 @@ func TestExpiredTargetIsReplaced(t *testing.T) {
 	}
 }
 
-// Whatever way redirects lead, no header that may hold a credential reaches another
-// origin than the first one, nor the first one again after another; others do.
+// On any chain of redirects, a header that may hold a credential reaches only the first origin, and
+// not even that origin once the chain has left it. Other headers are forwarded.
 func TestCredentialsStayWithTheirOrigin(t *testing.T) {
 	const origins, paths = 3, 4
 	var all [origins]*webtest.Origin
 	for i := range all {
-		// Same host for two of them, so that the port alone tells them apart.
+		// Two of the origins share a host, so that only the port distinguishes them.
 		all[i] = webtest.New(t, webtest.Options{Size: 100, Addr: fmt.Sprintf("127.0.0.%d:0", 1+i/2)})
 	}
 	c := newClient(t, nil)
@@ -420,8 +420,8 @@ func inline(text string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
 }
 
-// TestBodyFromElsewhere sends a body that is opened for each hop, and gives its
-// owner's error back.
+// TestBodyFromElsewhere sends a body that is opened for each hop, and checks that an error from
+// OpenBody is returned.
 func TestBodyFromElsewhere(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	opened := 0
@@ -441,8 +441,8 @@ func TestBodyFromElsewhere(t *testing.T) {
 	}
 }
 
-// A mirror gets the login that the user has there, and nothing that was given for the
-// first server.
+// A mirror gets the user's login for that mirror, and no credentials that were given for the first
+// server.
 func TestCredentialsOfMirrors(t *testing.T) {
 	home := webtest.New(t, webtest.Options{Size: 10})
 	mirror := webtest.New(t, webtest.Options{Size: 10, Addr: "127.0.0.2:0"})

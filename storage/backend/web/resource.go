@@ -22,8 +22,8 @@ func resourceOf(requested, final *url.URL) string {
 	return resource
 }
 
-// orEarlierMirror returns the result of a chain, or the range from the earlier mirror if the chain has
-// led to another.
+// orEarlierMirror returns the result of a chain of redirects, or the range from the earlier mirror
+// if the chain has led to a different mirror.
 func (c *Client) orEarlierMirror(ctx context.Context, req *backend.Request, last hop, r *backend.Response, e *errcode.Error) (*backend.Response, *errcode.Error) {
 	if e != nil && e.Code == errcode.OtherCopy {
 		if earlier := c.openEarlierMirror(ctx, req, last); earlier != nil {

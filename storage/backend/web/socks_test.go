@@ -24,15 +24,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// socks is a SOCKS5 server (RFC 1928) that knows CONNECT only and connects
-// everything to one origin.
+// socks is a SOCKS5 server (RFC 1928) that supports only CONNECT and forwards every connection to
+// one origin.
 type socks struct {
 	addr string
 	// user and password are required when user is not empty (RFC 1929).
 	user, password string
-	// reply is what it answers to CONNECT.
+	// reply is the reply code for CONNECT.
 	reply byte
-	// mute: it never answers a CONNECT.
+	// mute makes the server never respond to CONNECT.
 	mute   bool
 	origin string
 
@@ -113,7 +113,7 @@ func (s *socks) serve(conn net.Conn) error {
 	return err
 }
 
-// greet agrees on a method (RFC 1928, section 3) and carries it out.
+// greet negotiates an authentication method (RFC 1928, section 3) and executes it.
 func (s *socks) greet(conn net.Conn) error {
 	methods, err := readBlock(conn, 5)
 	if err != nil {
@@ -202,7 +202,7 @@ func readTarget(r io.Reader) (string, error) {
 	return fmt.Sprintf("%s %s:%d", kind, host, binary.BigEndian.Uint16(port[:])), nil
 }
 
-// nobody is a resolver that must not be asked: names are the proxy's business.
+// nobody installs a resolver that must not be called, because the proxy resolves names.
 func nobody(t *testing.T) func(*network.Config) {
 	return func(c *network.Config) {
 		c.Lookup = func(_ context.Context, host string) ([]netip.Addr, error) {
@@ -212,8 +212,8 @@ func nobody(t *testing.T) func(*network.Config) {
 	}
 }
 
-// TestSocks fetches through a proxy, without and with a password, names and
-// addresses, with TLS and without.
+// TestSocks fetches through a proxy, with and without a password, by name and by address, and with
+// and without TLS.
 func TestSocks(t *testing.T) {
 	plain := webtest.New(t, webtest.Options{Size: 100_000, Seed: 1})
 	secure := webtest.New(t, webtest.Options{Size: 100_000, Seed: 1, TLS: true})
@@ -255,8 +255,8 @@ func TestSocks(t *testing.T) {
 	}
 }
 
-// TestSocksRefusals are failures that may pass, and repeat nothing of what the
-// proxy was told.
+// TestSocksRefusals checks that refusals are transient failures, and that their errors repeat
+// nothing that was sent to the proxy.
 func TestSocksRefusals(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	with := func(user, password string) *url.Userinfo { return url.UserPassword(user, password) }
@@ -296,8 +296,8 @@ func TestSocksRefusals(t *testing.T) {
 	}
 }
 
-// TestSocksIsJudged: a server's policy is asked about everything that can be
-// known here. What a name means is known to the proxy alone.
+// TestSocksIsJudged checks that a server's policy is applied to every address that is known
+// locally. Only the proxy knows what a name resolves to.
 func TestSocksIsJudged(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	loopback := egress.ServerPolicy(webtest.Prefixes("127.0.0.0/8"), nil)
@@ -306,7 +306,7 @@ func TestSocksIsJudged(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy egress.Policy
 		target string
-		// asked is what the proxy was asked for before it was denied.
+		// asked lists the targets that were requested from the proxy before the denial.
 		asked []string
 		code  errcode.Code
 	}{
@@ -335,7 +335,7 @@ func TestSocksIsJudged(t *testing.T) {
 	}
 }
 
-// TestSocksThatDoesNotAnswer ends in time.
+// TestSocksThatDoesNotAnswer checks that a request to a silent proxy times out.
 func TestSocksThatDoesNotAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var proxies sync.WaitGroup

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// hasContent tells the statuses whose body is the content or a part of it. One
-// that is not known counts as the x00 of its class (RFC 9110, section 15).
+// hasContent reports whether a response with the status carries the content or a part of it. An
+// unknown status is treated as the x00 status of its class (RFC 9110, section 15).
 func hasContent(status int) bool {
 	switch status {
 	case http.StatusAccepted, http.StatusNoContent, http.StatusResetContent:
@@ -23,7 +23,7 @@ func hasContent(status int) bool {
 // errEmpty is the cause of a refused range if the content has no bytes.
 var errEmpty = errors.New("the content is empty")
 
-// refused is the error of an answer that delivers no content for a request.
+// refused returns the error for a response that delivers no content for a request.
 func refused(req *backend.Request, a *answer) *errcode.Error {
 	e := answers.Refusal(a.status, a.header, a.now)
 	if a.status == http.StatusRequestedRangeNotSatisfiable {

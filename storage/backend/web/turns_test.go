@@ -15,8 +15,8 @@ import (
 	"godwit/internal/network"
 )
 
-// smallServer returns a client for a server that serves a number of connections at a time, each until
-// the client closes it. The counter has the connections that were opened.
+// smallServer returns a client for a server that serves a limited number of connections at a time,
+// each until the client closes it. The counter counts the opened connections.
 func smallServer(t *testing.T, workers int, delay time.Duration) (*Client, *atomic.Int32) {
 	t.Helper()
 	busy, opened := make(chan struct{}, workers), new(atomic.Int32)

@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// validatorOf reads the validator of an answer that came now. One without a date
-// was made when it came (RFC 9110, section 6.6.1).
+// validatorOf returns the validator of a response that was received at now. A response without a
+// Date is dated at its arrival (RFC 9110, section 6.6.1).
 func validatorOf(h http.Header, now time.Time) content.Validator {
 	v := content.Validator{ETag: h.Get("ETag"), LastModified: h.Get("Last-Modified"), Encoding: encodingOf(h), Date: now.UTC().Truncate(time.Second)}
 	if d, err := http.ParseTime(h.Get("Date")); err == nil {
@@ -18,9 +18,9 @@ func validatorOf(h http.Header, now time.Time) content.Validator {
 	return v
 }
 
-// encodingOf is the Content-Encoding of an answer, "" for the content as it is.
-// Encoded content is taken as it comes: ranges and entity tags count its bytes
-// (RFC 9110, section 8.4), and an archive is often labeled so.
+// encodingOf returns the Content-Encoding of a response, or "" for unencoded content. Encoded
+// content is not decoded, because ranges and entity tags refer to the encoded bytes (RFC 9110,
+// section 8.4), and archives are often labeled as encoded.
 func encodingOf(h http.Header) string {
 	var codings []string
 	for _, v := range h.Values("Content-Encoding") {

@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// pipeClient talks to serve over memory, in the time of the bubble.
+// pipeClient returns a client that is connected to serve through memory, for use in a synctest
+// bubble.
 func pipeClient(t *testing.T, serve func(net.Conn, *http.Request), change ...func(*network.Config)) *Client {
 	t.Helper()
 	lookup, dial := webtest.Pipe(t, serve)
@@ -137,7 +138,7 @@ func TestHeaderMustComeInTime(t *testing.T) {
 	}
 }
 
-// An answer that nothing can go on from is not given up for being slow.
+// A response that cannot be resumed is not aborted for being slow.
 func TestSlowAnswerThatCannotResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := pipeClient(t, func(far net.Conn, _ *http.Request) {

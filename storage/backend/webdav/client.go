@@ -1,7 +1,7 @@
 // Package webdav is the backend of WebDAV servers (RFC 4918), for webdav:// and webdavs:// URLs.
 //
-// Content is read as from any web server. It is written to a temporary file, which MOVE gives its
-// final name. Nothing is locked.
+// Content is read as from any web server. It is written to a temporary file, which is then renamed
+// with MOVE. No locks are used.
 package webdav
 
 import (
@@ -42,9 +42,9 @@ func New(routes *network.Routes) *Client {
 // Close closes the idle connections.
 func (c *Client) Close() { c.web.Close() }
 
-// httpURL returns the URL of the requests for a WebDAV URL. Any other URL is returned unchanged. All
-// reserved characters of the path are escaped, because some servers take ";" for the start of
-// parameters, and the header Destination must be ASCII.
+// httpURL returns the HTTP URL for a WebDAV URL. Any other URL is returned unchanged. All reserved
+// characters of the path are escaped, because some servers treat ";" as the start of parameters,
+// and the Destination header must be ASCII.
 func httpURL(url string) string {
 	scheme := locator.SchemeOf(url)
 	if !scheme.OverHTTP() || !scheme.ServesFiles() {
@@ -55,13 +55,13 @@ func httpURL(url string) string {
 	return locator.BelowURL(scheme.Over+"://"+host+"/", locator.DecodeEscapes(path))
 }
 
-// Stat implements [backend.Backend]. It sends HEAD, whose validator is that of the responses to GET.
+// Stat implements [backend.Backend]. It sends HEAD, which returns the same validator as GET.
 func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, error) {
 	info, err := backend.StatByHead(ctx, c, at)
 	if err != nil || info.Size > 0 {
 		return info, err
 	}
-	// Some servers respond to HEAD without the size, or with that of the empty response.
+	// Some servers respond to HEAD without a size, or with the size of the empty response body.
 	described, e := c.describe(ctx, at)
 	if e != nil {
 		return backend.Info{}, e
@@ -83,7 +83,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 		}
 		return nil, e
 	}
-	// GET of a folder may return a page for browsers, which must not pass for a file.
+	// GET of a folder may return a page for browsers, which must not be mistaken for a file.
 	if kind, _, _ := mime.ParseMediaType(r.ContentType); req.Validator.Empty() && (kind == "text/html" || strings.HasSuffix(r.Shown.ActualURL, "/")) {
 		info, e := c.describeFor(ctx, at, home)
 		if e == nil && info.Dir {
@@ -100,7 +100,7 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return r, nil
 }
 
-// mayBeFolder reports whether servers respond to GET of a folder with a status.
+// mayBeFolder reports whether some servers respond to GET of a folder with this status.
 func mayBeFolder(status int) bool {
 	return status == http.StatusForbidden || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
 }
@@ -110,8 +110,8 @@ func (c *Client) isFolder(ctx context.Context, at backend.Location, home string)
 	return e == nil && info.Dir
 }
 
-// Remove implements [backend.Remover]. It looks first, because DELETE of a folder removes everything
-// in it.
+// Remove implements [backend.Remover]. It checks the type first, because DELETE of a folder removes
+// everything in it.
 func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	info, e := c.describe(ctx, at)
 	switch {
@@ -128,7 +128,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	return nil
 }
 
-// delete removes what a URL names, if it exists.
+// delete removes the resource at a URL, if it exists.
 func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error {
 	r, f := c.change(ctx, at, upload.Message{Method: http.MethodDelete, Once: true})
 	if f == nil && r.Status != http.StatusOK && r.Status != http.StatusNoContent && r.Status != http.StatusNotFound {
@@ -140,7 +140,7 @@ func (c *Client) delete(ctx context.Context, at backend.Location) *errcode.Error
 	return nil
 }
 
-// change sends a request that changes what a URL names.
+// change sends a request that changes the resource at a URL.
 func (c *Client) change(ctx context.Context, at backend.Location, m upload.Message) (*upload.Reply, *upload.Failure) {
 	m.URL = httpURL(at.URL)
 	return c.sender.Deliver(ctx, &upload.Upload{URL: m.URL, Headers: at.Headers, Network: at.Network}, m)

@@ -69,7 +69,7 @@ func status(code int) fault {
 	return func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { w.WriteHeader(code) }
 }
 
-// loseResponse carries a request out and reports a failure.
+// loseResponse executes a request and reports a failure.
 func loseResponse(w http.ResponseWriter, r *http.Request, server http.Handler) {
 	server.ServeHTTP(httptest.NewRecorder(), r)
 	w.WriteHeader(http.StatusGatewayTimeout)

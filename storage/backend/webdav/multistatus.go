@@ -39,9 +39,9 @@ type resource struct {
 	} `xml:"DAV: propstat"`
 }
 
-// parseMultistatus calls each for the resources of a document. It returns nil only if the document is
-// complete, has a resource, and is followed by nothing: servers that fail in the middle of a listing
-// close the document and append their error message.
+// parseMultistatus calls the function each for every resource of a document. It returns nil only if
+// the document is complete, has a resource, and is followed by nothing, because servers that fail
+// in the middle of a listing close the document and append their error message.
 func parseMultistatus(body io.Reader, each func(*resource) error) error {
 	limited := &io.LimitedReader{R: body, N: maxElement}
 	decoder := xml.NewDecoder(limited)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A document that is accepted is refused if its end is missing.
+// Truncating an accepted document makes it invalid.
 func FuzzParseMultistatus(f *testing.F) {
 	f.Add(`<multistatus xmlns="DAV:"><response><href>http://h/a%20b/c</href><propstat><prop><resourcetype/><getcontentlength>3</getcontentlength>` +
 		`<getlastmodified>Thu, 2 Jan 2020 03:04:05 GMT</getlastmodified></prop><status>HTTP/1.1 200 OK</status></propstat></response></multistatus>`)

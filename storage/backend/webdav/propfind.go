@@ -22,8 +22,9 @@ const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
 <D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/></D:prop></D:propfind>
 `
 
-// propfind calls each for the resources that the server reports, with the decoded path of the
-// request after redirects. The credentials of at are those for the origin of home.
+// propfind calls the function each for every resource that the server reports, with the decoded
+// path of the request after redirects. The credentials in the location at belong to the origin of
+// home.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
 	req := at.Request()
 	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL), httpURL(home), "PROPFIND", []byte(wantedProperties)

@@ -45,7 +45,7 @@ func damaged(format string, args ...any) *upload.Failure {
 	return f
 }
 
-// lookup returns the properties of what a URL names, or nil if nothing is there.
+// lookup returns the properties of the resource at a URL, or nil if there is none.
 func (c *Client) lookup(ctx context.Context, u *upload.Upload, url string) (*backend.Info, *upload.Failure) {
 	info, e := c.describe(ctx, locate(u, url))
 	switch {
@@ -61,7 +61,7 @@ func (c *Client) lookup(ctx context.Context, u *upload.Upload, url string) (*bac
 	return &info, nil
 }
 
-// checkDestination fails if the upload must not take the place of what is at its destination.
+// checkDestination fails if the upload must not replace the resource at its destination.
 func (c *Client) checkDestination(ctx context.Context, u *upload.Upload) *upload.Failure {
 	there, f := c.lookup(ctx, u, u.URL)
 	if f != nil {
@@ -152,7 +152,8 @@ func (c *Client) holdsContent(ctx context.Context, u *upload.Upload, url string)
 	return f == nil && string(own) == string(stored.Sum(nil)), f
 }
 
-// Send writes the temporary file, unless from is its size, and gives it its final name.
+// Send writes the temporary file, unless from equals its size, and then renames the file to its
+// final name.
 func (c *Client) Send(ctx context.Context, u *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	if from == 0 {
 		if u.Ending() {
@@ -201,7 +202,7 @@ func (c *Client) put(ctx context.Context, u *upload.Upload) *upload.Failure {
 	return nil
 }
 
-// makeParent creates the missing folders above what a URL names.
+// makeParent creates the missing parent folders of a URL.
 func (c *Client) makeParent(ctx context.Context, u *upload.Upload, url string) *upload.Failure {
 	parent := url[:strings.LastIndexByte(strings.TrimSuffix(url, "/"), '/')+1]
 	if parent == locator.OriginOf(url)+"/" {
@@ -239,7 +240,7 @@ func (c *Client) publish(ctx context.Context, u *upload.Upload) (*upload.Answer,
 	destination := httpURL(u.URL)
 	r, f := c.move(ctx, u, destination)
 	if f == nil && r.Status == http.StatusBadGateway {
-		// A server behind a proxy takes the URL for that of another server.
+		// A server behind a proxy assumes that the URL belongs to a different server.
 		if byPath, f := c.move(ctx, u, strings.TrimPrefix(destination, locator.OriginOf(destination))); f == nil && byPath.Status != http.StatusBadRequest {
 			r = byPath
 		}
@@ -263,8 +264,8 @@ func (c *Client) move(ctx context.Context, u *upload.Upload, destination string)
 	return c.change(ctx, locate(u, u.Session.URL), upload.Message{Method: "MOVE", Header: header, Once: true})
 }
 
-// Discard removes the temporary file of an upload. The upload may have a URL at another server by
-// now, whose credentials are not sent to the earlier server.
+// Discard removes the temporary file of an upload. The upload's URL may point to a different server
+// by now; the credentials for that server are not sent to the earlier one.
 func (c *Client) Discard(ctx context.Context, u *upload.Upload, session string) *errcode.Error {
 	at := locate(u, session)
 	if locator.OriginOf(session) != locator.OriginOf(u.URL) {

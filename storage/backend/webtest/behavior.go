@@ -2,7 +2,7 @@ package webtest
 
 import "time"
 
-// ETagMode says which entity tag answers carry.
+// ETagMode selects the entity tag of responses.
 type ETagMode int
 
 // The entity tags. Strong is the default; every generation has its own.
@@ -12,10 +12,10 @@ const (
 	ETagNone
 )
 
-// ModifiedMode says which Last-Modified date answers carry.
+// ModifiedMode selects the Last-Modified date of responses.
 type ModifiedMode int
 
-// The dates. Old, a day and more before Date, is the default.
+// The Last-Modified modes. The default is an old date, at least a day before Date.
 const (
 	ModifiedOld ModifiedMode = iota
 	// ModifiedRecent is less than 60 s before Date, so that it is weak
@@ -24,32 +24,31 @@ const (
 	ModifiedNone
 )
 
-// RangeMode says how Range requests are answered.
+// RangeMode selects how Range requests are handled.
 type RangeMode int
 
 // The range modes. RangesOn is correct and the default.
 const (
 	RangesOn RangeMode = iota
-	// RangesOff ignores Range and answers 200.
+	// RangesOff ignores Range and responds with 200.
 	RangesOff
-	// RangesWrongStart answers 206 from one byte later than asked.
+	// RangesWrongStart responds with 206, starting one byte later than requested.
 	RangesWrongStart
-	// RangesWrongTotal says one byte too many as the total.
+	// RangesWrongTotal reports a total that is one byte too large.
 	RangesWrongTotal
-	// RangesNoHeader answers 206 without Content-Range.
+	// RangesNoHeader responds with 206 without Content-Range.
 	RangesNoHeader
-	// RangesUnknownTotal says "*" as the total, which is legal.
+	// RangesUnknownTotal reports "*" as the total, which is legal.
 	RangesUnknownTotal
-	// RangesUnsatisfied answers 206 with "bytes */n".
+	// RangesUnsatisfied responds with 206 and "bytes */n".
 	RangesUnsatisfied
-	// RangesMultipart answers 206 with multipart/byteranges.
+	// RangesMultipart responds with 206 and multipart/byteranges.
 	RangesMultipart
-	// RangesRefused answers 416 to every Range request.
+	// RangesRefused responds with 416 to every Range request.
 	RangesRefused
-	// RangesAlways answers 206 even to a request without Range.
+	// RangesAlways responds with 206 even to a request without Range.
 	RangesAlways
-	// RangesShort answers with the first half of what was asked for, which is
-	// legal.
+	// RangesShort responds with the first half of the requested range, which is legal.
 	RangesShort
 )
 
@@ -59,14 +58,13 @@ type LengthMode int
 // The length modes. LengthExact is the default.
 const (
 	LengthExact LengthMode = iota
-	// LengthNone leaves it out: chunked, ended cleanly.
+	// LengthNone omits the length; the body is chunked and ends cleanly.
 	LengthNone
 	// LengthShort announces one byte less than is sent.
 	LengthShort
 	// LengthLong announces one byte more than is sent, and closes.
 	LengthLong
-	// LengthClose answers like HTTP/1.0: the end of the connection is the end of
-	// the body.
+	// LengthClose responds like HTTP/1.0: the end of the connection is the end of the body.
 	LengthClose
 )
 
@@ -84,17 +82,18 @@ const (
 // Always repeats a fault for ever.
 const Always = -1
 
-// Behavior is everything that a test can command. The zero value is a correct
-// origin without faults. Offsets are those of the content, in bytes.
+// Behavior holds all the settings that a test can change. The zero value is a correct origin
+// without faults. Offsets are byte offsets in the content.
 type Behavior struct {
 	ETag     ETagMode
 	Modified ModifiedMode
 	Ranges   RangeMode
 	Length   LengthMode
-	// Encoding is sent as Content-Encoding; "gzip" really compresses, on the way.
+	// Encoding is sent as Content-Encoding. With "gzip" the body is actually compressed as it is
+	// sent.
 	Encoding string
-	// Status answers with this status and a short body instead of content,
-	// StatusTimes times, with RetryAfter as sent if it is not empty.
+	// Status is returned StatusTimes times, with a short body instead of the content. RetryAfter,
+	// if not empty, is sent verbatim.
 	Status      int
 	StatusTimes int
 	RetryAfter  string
@@ -102,24 +101,24 @@ type Behavior struct {
 	CutAt    int64
 	CutTimes int
 	Cut      CutMode
-	// StallAt stops sending before that byte, until the client goes,
-	// StallTimes times. If StallUntil is closed meanwhile, they are sent after all.
+	// StallAt stops sending before that byte until the client disconnects, StallTimes times. If
+	// StallUntil is closed in the meantime, sending resumes.
 	StallAt    int64
 	StallTimes int
 	StallUntil <-chan struct{}
-	// Latency passes before each answer.
+	// Latency is the delay before each response.
 	Latency time.Duration
-	// Rate is bytes a second for each connection, 0 for no limit.
+	// Rate limits each connection, in bytes per second; 0 means no limit.
 	Rate int64
-	// MaxActive answers 503 to requests beyond so many at a time, 0 for none.
+	// MaxActive limits concurrent requests; further requests get 503. 0 means no limit.
 	MaxActive int
-	// Informational is how many 103 answers precede the real one.
+	// Informational is how many 103 responses precede the final response.
 	Informational int
 	// HeaderBytes is the size of an extra response header.
 	HeaderBytes int
 }
 
-// Spend uses one of *times, if any is left.
+// Spend uses up one of the *times remaining repetitions, and reports whether one was left.
 func Spend(times *int) bool {
 	switch {
 	case *times == Always:

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// CertMode says what certificate a TLS origin shows.
+// CertMode selects the certificate that a TLS origin presents.
 type CertMode int
 
-// The certificates. All are self-signed: a client that is not given
-// Origin.RootCAs knows no authority for them.
+// The certificate modes. All certificates are self-signed, so a client trusts them only if it is
+// given Origin.RootCAs.
 const (
 	CertValid CertMode = iota
 	CertExpired

@@ -38,7 +38,8 @@ func (c Content) ReadAt(p []byte, off int64) (int, error) {
 	return len(p), err
 }
 
-// fill writes what fits of the block that holds off and returns how much.
+// fill copies as much as fits into p from the block that contains off, and returns the number of
+// bytes.
 func (c Content) fill(p []byte, off int64) int {
 	within := int(off % BlockSize)
 	start := off - int64(within)
@@ -51,7 +52,7 @@ func (c Content) fill(p []byte, off int64) int {
 	return copy(p, block[within:])
 }
 
-// block makes the whole block that starts at offset start.
+// block generates the whole block that begins at offset start.
 func (c Content) block(p []byte, start int64) {
 	binary.LittleEndian.PutUint64(p, c.Seed)
 	binary.LittleEndian.PutUint64(p[8:], c.Generation)
@@ -63,8 +64,8 @@ func (c Content) block(p []byte, start int64) {
 	}
 }
 
-// GenerationIn is the generation that the beginning of a block says it is of, 0
-// where too little of it is there.
+// GenerationIn returns the generation stored at the beginning of a block, or 0 if the block is too
+// short.
 func GenerationIn(block []byte) uint64 {
 	if len(block) < headerSize {
 		return 0
@@ -92,8 +93,8 @@ func (c Content) SHA256() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// Verify reads r to its end and says where it differs from the content, and
-// which seed, generation and offset the differing block claims.
+// Verify reads r to its end and reports where it differs from the content, and which seed,
+// generation and offset the differing block claims.
 func (c Content) Verify(r io.Reader) error {
 	var got, want [BlockSize]byte
 	for off := int64(0); ; off += BlockSize {

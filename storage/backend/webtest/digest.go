@@ -10,8 +10,8 @@ import (
 
 var digestParam = regexp.MustCompile(`(\w+)=(?:"([^"]*)"|([^\s,]+))`)
 
-// DigestLogin passes on the requests that authenticate with Digest and SHA-256, and refuses all others.
-// With asProxy it asks as a proxy does.
+// DigestLogin forwards the requests that authenticate with Digest and SHA-256, and refuses all
+// others. With asProxy it sends a proxy's challenge.
 func DigestLogin(user, password string, asProxy bool, next http.Handler) http.Handler {
 	ask, answer, status := "WWW-Authenticate", "Authorization", http.StatusUnauthorized
 	if asProxy {

@@ -8,19 +8,21 @@ import (
 	"time"
 )
 
-// Served is what one answer delivered: Length bytes from Offset on. They were
-// handed to the operating system; a cut connection may have lost the last ones.
+// Served describes the bytes that one response delivered: Length bytes starting at Offset. They
+// were handed to the operating system; a cut connection may have lost the last ones.
 type Served struct {
 	Path       string
 	Generation uint64
-	// Connection counts from 1; answers with the same number shared it.
+	// Connection numbers the connections from 1. Responses with the same number shared a
+	// connection.
 	Connection     int64
 	Offset, Length int64
-	// First is when the answer began, Last when bytes were handed over last.
+	// First is when the response began, and Last is when its latest bytes were handed to the
+	// operating system.
 	First, Last time.Time
 }
 
-// Request is what a client sent.
+// Request is a request that a client sent.
 type Request struct {
 	Method, Path, Host string
 	// Query is the raw query.
@@ -54,14 +56,13 @@ type trigger struct {
 
 func newLedger() *ledger { return &ledger{changed: make(chan struct{})} }
 
-// tell wakes who waits; mu is held.
+// tell wakes the waiting goroutines. The caller holds mu.
 func (l *ledger) tell() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
-// wait returns when come is true, which it asks with mu held, or with ctx's
-// error.
+// wait blocks until come returns true, or returns the error of ctx. It calls come with mu held.
 func (l *ledger) wait(ctx context.Context, come func() bool) error {
 	for {
 		l.mu.Lock()
@@ -116,7 +117,7 @@ func (l *ledger) add(entry *Served, n int64) {
 	}
 }
 
-// enter counts a request that is being answered and returns how many are.
+// enter counts a request as active and returns the number of active requests.
 func (l *ledger) enter() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,7 +147,7 @@ func (l *ledger) disconnected() {
 	l.open--
 }
 
-// Served lists what was served, in the order in which the answers began.
+// Served lists the served ranges, in the order in which the responses began.
 func (o *Origin) Served() []Served {
 	o.ledger.mu.Lock()
 	defer o.ledger.mu.Unlock()
@@ -184,8 +185,8 @@ func (o *Origin) PathBytes(path string) int64 {
 	return total
 }
 
-// Spans are when each answer with content of one path began, and when its last
-// bytes were handed over until now.
+// Spans returns, for each response with content of a path, when it began and when its latest bytes
+// were handed to the operating system.
 func (o *Origin) Spans(path string) [][2]time.Time {
 	var all [][2]time.Time
 	for _, s := range o.Served() {
@@ -225,23 +226,22 @@ func (o *Origin) ResetLedger() {
 	l.served, l.requests, l.total = nil, nil, 0
 }
 
-// Connections is how many connections were accepted, and how many were open at
-// the same time at most.
+// Connections returns how many connections were accepted, and the peak number of open connections.
 func (o *Origin) Connections() (total, most int) {
 	o.ledger.mu.Lock()
 	defer o.ledger.mu.Unlock()
 	return o.ledger.connections, o.ledger.maxOpen
 }
 
-// MaxActive is how many requests were answered at the same time at most.
+// MaxActive returns the peak number of concurrent requests.
 func (o *Origin) MaxActive() int {
 	o.ledger.mu.Lock()
 	defer o.ledger.mu.Unlock()
 	return o.ledger.maxActive
 }
 
-// When runs do once, as soon as n bytes were served in all, in the goroutine
-// that serves them: they wait for it.
+// When calls do once, as soon as a total of n bytes has been served. The call runs in the serving
+// goroutine, so the response waits for it.
 func (o *Origin) When(n int64, do func()) {
 	l := o.ledger
 	l.mu.Lock()
@@ -255,18 +255,18 @@ func (o *Origin) When(n int64, do func()) {
 	}
 }
 
-// WaitServed returns when n bytes were served in all, or with ctx's error.
+// WaitServed waits until a total of n bytes has been served, or returns the error of ctx.
 func (o *Origin) WaitServed(ctx context.Context, n int64) error {
 	return o.ledger.wait(ctx, func() bool { return o.ledger.total >= n })
 }
 
-// WaitRequests returns when n requests were received, or with ctx's error.
+// WaitRequests waits until n requests have been received, or returns the error of ctx.
 func (o *Origin) WaitRequests(ctx context.Context, n int) error {
 	return o.ledger.wait(ctx, func() bool { return len(o.ledger.requests) >= n })
 }
 
-// AwaitRequest returns when the first request for path arrived that came after
-// the given time, or ctx's error. The ledger must not be reset meanwhile.
+// AwaitRequest waits for the first request for path after the given time and returns its arrival
+// time, or the error of ctx. The ledger must not be reset in the meantime.
 func (o *Origin) AwaitRequest(ctx context.Context, path string, after time.Time) (at time.Time, err error) {
 	seen := 0
 	err = o.ledger.wait(ctx, func() bool {

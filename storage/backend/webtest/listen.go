@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Server is what all test servers have: an address on this machine, and TLS if wanted.
+// Server is the common base of all test servers: a local address, and optionally TLS.
 type Server struct {
 	listener net.Listener
 	server   *http.Server
@@ -35,7 +35,7 @@ func StartFor[O any, S interface{ Close() }](tb testing.TB, opts O, start func(O
 	return s
 }
 
-// Listen begins to serve with server, where and how opts say.
+// Listen starts server with the address and settings in opts.
 func (f *Server) Listen(server *http.Server, opts Options) error {
 	server.ErrorLog = log.New(io.Discard, "", 0)
 	server.ReadHeaderTimeout = time.Minute
@@ -57,7 +57,7 @@ func (f *Server) Listen(server *http.Server, opts Options) error {
 		return err
 	}
 	f.done.Go(func() {
-		// Serve always ends with an error: that of Close.
+		// Serve always returns an error, which Close causes.
 		if opts.TLS {
 			_ = server.ServeTLS(f.listener, "", "")
 			return
@@ -82,7 +82,7 @@ func (f *Server) URL(path string) string { return f.scheme + "://" + f.Addr() + 
 // Addr is host:port.
 func (f *Server) Addr() string { return f.listener.Addr().String() }
 
-// RootCAs holds the server's authority, nil without TLS.
+// RootCAs returns a pool with the server's CA, or nil without TLS.
 func (f *Server) RootCAs() *x509.CertPool { return f.roots }
 
 // reset ends a connection with RST, so that bytes in flight may be lost.

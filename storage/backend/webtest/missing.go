@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Missing skips a test for want of a program. With GODWIT_TEST_ALL, where all are
-// installed, it fails the test instead, so that nobody takes it for one that ran.
+// Missing skips a test because a program is missing. With GODWIT_TEST_ALL, which is set where all
+// programs are installed, it fails the test instead, so that a skip is not mistaken for a pass.
 func Missing(tb testing.TB, why any) {
 	tb.Helper()
 	if os.Getenv("GODWIT_TEST_ALL") != "" {

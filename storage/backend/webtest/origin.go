@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Options describe an origin when it is made.
+// Options configure a new origin.
 type Options struct {
-	// Seed and Size (in bytes) of its content.
+	// Seed and Size (in bytes) define the content.
 	Seed uint64
 	Size int64
 	// TLS serves https with the certificate Cert.
@@ -20,9 +20,9 @@ type Options struct {
 	Cert CertMode
 	// HTTP2 offers HTTP/2; it needs TLS.
 	HTTP2 bool
-	// Addr is where it listens, 127.0.0.1:0 when empty.
+	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Behavior is how it begins.
+	// Behavior is the initial behavior.
 	Behavior Behavior
 }
 
@@ -79,22 +79,22 @@ func (o *Origin) SHA256() string {
 	return d
 }
 
-// Set changes the behavior of answers that begin from now on.
+// Set changes the behavior of responses that begin from now on.
 func (o *Origin) Set(change func(*Behavior)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	change(&o.behavior)
 }
 
-// Change begins a new generation of the same size, with a new entity tag.
-// Answers that already began go on with the old one.
+// Change begins a new generation of the same size, with a new entity tag. Responses in progress
+// continue with the old generation.
 func (o *Origin) Change() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.content.Generation++
 }
 
-// Resize begins a new generation of another size in bytes.
+// Resize begins a new generation with a different size in bytes.
 func (o *Origin) Resize(size int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -102,14 +102,14 @@ func (o *Origin) Resize(size int64) {
 	o.content.Size = size
 }
 
-// Handle answers a path with h instead of content.
+// Handle serves a path with h instead of the content.
 func (o *Origin) Handle(path string, h http.Handler) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.routes[path] = h
 }
 
-// Redirect answers a path with status and Location as given.
+// Redirect responds to a path with the given status and Location.
 func (o *Origin) Redirect(path string, status int, location string) {
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header()["Location"] = []string{location}
@@ -117,8 +117,8 @@ func (o *Origin) Redirect(path string, status int, location string) {
 	}))
 }
 
-// Raw answers a path with exactly these bytes on the wire and closes the
-// connection (HTTP/1.1 only).
+// Raw responds to a path with exactly these bytes on the wire and closes the connection (HTTP/1.1
+// only).
 func (o *Origin) Raw(path, answer string) {
 	o.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, err := http.NewResponseController(w).Hijack()
@@ -140,7 +140,7 @@ type connection struct {
 	next time.Time // when the next byte may be sent
 }
 
-// pace returns how long to wait before sending n bytes at rate bytes a second.
+// pace returns how long to wait before sending n bytes at rate bytes per second.
 func (c *connection) pace(n int, rate int64) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

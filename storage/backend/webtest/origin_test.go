@@ -181,7 +181,7 @@ func TestOriginStallsUntilTheClientGoes(t *testing.T) {
 	}
 }
 
-// An answer that ends where others stall is whole, and its connection is used again.
+// A response that ends exactly at the stall offset is complete, and its connection is reused.
 func TestOriginStallsWhoWantsThatByte(t *testing.T) {
 	o := New(t, Options{Size: 10_000, Behavior: Behavior{StallAt: 5000, StallTimes: Always}})
 	c := client(o)

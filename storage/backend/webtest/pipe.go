@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// Pipe has a client talk to serve over memory, in the time of the bubble that the test
-// runs in. Lookup finds every name, and dial connects to serve whatever the address.
+// Pipe connects a client to serve through memory, so that both use the fake time of the test's
+// synctest bubble. lookup resolves every name, and dial connects to serve regardless of the
+// address.
 func Pipe(t testing.TB, serve func(net.Conn, *http.Request)) (lookup func(context.Context, string) ([]netip.Addr, error), dial func(context.Context, string, string) (net.Conn, error)) {
 	t.Helper()
 	var servers sync.WaitGroup

@@ -7,10 +7,9 @@ import (
 	"sync"
 )
 
-// Ports that a program may be told to listen on. They lie below those that Linux, macOS
-// and Windows give to whoever asks for any, so that no connection gets one of them by
-// chance while nobody listens there. Each test process has a range of its own: packages
-// are tested side by side.
+// Ports that a test may assign to a program. They are below the ephemeral ports of Linux, macOS and
+// Windows, so that no connection gets one by chance while it is unused. Each test process has its
+// own range, because packages are tested in parallel.
 const (
 	firstPort = 20_000
 	lastPort  = 32_000
@@ -19,16 +18,16 @@ const (
 
 var ports struct {
 	sync.Mutex
-	// held is the first port of the range. Whoever listens there has the range, until the process ends.
+	// held listens on the first port of the range, which reserves the range until the process ends.
 	held net.Listener
 	next int
 }
 
-// FreeAddress returns an address of this machine for a program that cannot find one itself.
-// Nobody listens there, and it is not returned again soon.
+// FreeAddress returns a local address for a program that cannot find one itself. The address is
+// unused, and is not returned again soon.
 func FreeAddress() string { return local(FreePorts(1)) }
 
-// FreePorts returns the first of count ports in a row that nobody listens on.
+// FreePorts returns the first of count consecutive unused ports.
 func FreePorts(count int) int {
 	ports.Lock()
 	defer ports.Unlock()

@@ -2,7 +2,7 @@ package webtest
 
 import "net/netip"
 
-// Prefixes are blocks of addresses, for a policy.
+// Prefixes parses address blocks for a policy.
 func Prefixes(all ...string) []netip.Prefix {
 	var p []netip.Prefix
 	for _, s := range all {

@@ -15,10 +15,10 @@ import (
 	"testing"
 )
 
-// Proxy is an HTTP proxy that takes every host name for 127.0.0.1. It refuses hosts whose name
+// Proxy is an HTTP proxy that resolves every host name to 127.0.0.1. It refuses hosts whose name
 // begins with "forbidden".
 type Proxy struct {
-	// URL is that of the proxy. CA is its certificate in PEM form, "" without TLS.
+	// URL is the proxy's URL. CA is its certificate in PEM form, or "" without TLS.
 	URL, CA string
 
 	mu   sync.Mutex
@@ -98,7 +98,7 @@ func tunnel(w http.ResponseWriter, r *http.Request, address string) {
 		return
 	}
 	defer func() { _ = client.Close() }()
-	// Errors show at the client.
+	// The client notices any error.
 	_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
 	go func() {
 		_, _ = io.Copy(server, client)

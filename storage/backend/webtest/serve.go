@@ -15,7 +15,7 @@ import (
 // maxRecordedBody is how much of a request body is kept, in bytes.
 const maxRecordedBody = 64 << 10
 
-// answer is one response in the making.
+// answer is a response that is being written.
 type answer struct {
 	o       *Origin
 	w       http.ResponseWriter
@@ -65,7 +65,7 @@ func (o *Origin) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// wait pauses unless the client or the origin goes first.
+// wait pauses until d has passed, the client disconnects or the origin is closed.
 func (a *answer) wait(d time.Duration) bool {
 	if d <= 0 {
 		return true
@@ -123,7 +123,7 @@ func lastModified(mode ModifiedMode, c Content, now time.Time) string {
 	}
 }
 
-// content200or206 answers with the content, honouring Range and If-Range.
+// content200or206 responds with the content, honoring Range and If-Range.
 func (a *answer) content200or206() {
 	h := a.w.Header()
 	tag, modified := etag(a.b.ETag, a.content), lastModified(a.b.Modified, a.content, time.Now())
@@ -158,7 +158,7 @@ func (a *answer) content200or206() {
 	a.partial(asked)
 }
 
-// partial answers a Range request of one range.
+// partial responds to a request for a single range.
 func (a *answer) partial(asked string) {
 	h, size := a.w.Header(), a.content.Size
 	first, last, ok := parseRange(asked, size)
@@ -215,7 +215,7 @@ func parseRange(s string, size int64) (first, last int64, ok bool) {
 	return first, last, true
 }
 
-// send answers with length bytes from first on.
+// send responds with length bytes, starting at offset first.
 func (a *answer) send(status int, first, length int64) {
 	if a.r.Method == http.MethodHead {
 		a.w.Header().Set("Content-Length", strconv.FormatInt(length, 10))
@@ -245,7 +245,7 @@ func (a *answer) send(status int, first, length int64) {
 	a.stream(a.w, entry, first, length)
 }
 
-// arm decides which faults strike this answer.
+// arm decides which faults apply to this response.
 func (a *answer) arm(first, length int64) {
 	a.o.mu.Lock()
 	defer a.o.mu.Unlock()
@@ -254,7 +254,8 @@ func (a *answer) arm(first, length int64) {
 	if b.CutTimes != 0 && b.CutAt >= first && b.CutAt <= end && Spend(&b.CutTimes) {
 		a.cut = b.CutAt
 	}
-	// Who has the whole answer does not go, but asks again on the same connection.
+	// A stall at the very end is excluded: a client that has the whole response does not
+	// disconnect, but reuses the connection.
 	if b.StallTimes != 0 && b.StallAt >= first && b.StallAt < end && Spend(&b.StallTimes) {
 		a.stall = b.StallAt
 	}
@@ -275,7 +276,7 @@ func (a *answer) encoded(status int, entry *Served, first, length int64) {
 	_ = z.Close()
 }
 
-// rawSend writes an HTTP/1.1 answer by hand, to say what net/http would not.
+// rawSend writes an HTTP/1.1 response by hand, to send responses that net/http would not.
 func (a *answer) rawSend(status int, entry *Served, first, length int64) {
 	header := a.w.Header().Clone()
 	conn, _, err := http.NewResponseController(a.w).Hijack()
@@ -347,7 +348,8 @@ func (a *answer) flush(w io.Writer) {
 	}
 }
 
-// hang waits until the answer may go on, and ends it when the client or the origin goes.
+// hang waits until the response may resume, and aborts it if the client disconnects or the origin
+// is closed.
 func (a *answer) hang() {
 	select {
 	case <-a.b.StallUntil:

@@ -8,24 +8,24 @@ import (
 	"testing"
 )
 
-// SinkOptions describe a sink when it is made.
+// SinkOptions configure a new sink.
 type SinkOptions struct {
 	// TLS serves https with a certificate that is valid for RootCAs.
 	TLS bool
-	// Addr is where it listens, 127.0.0.1:0 when empty.
+	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Rate is how many bytes a second it takes of one request, 0 for no limit.
+	// Rate limits the reading of each request, in bytes per second; 0 means no limit.
 	Rate int64
-	// NoHead answers 405 to HEAD. NoRanges answers 501 to a PUT with
-	// Content-Range; IgnoreRanges takes it for the whole content.
+	// NoHead rejects HEAD with 405. NoRanges rejects a PUT with Content-Range with 501.
+	// IgnoreRanges treats such a PUT as the whole content.
 	NoHead, NoRanges, IgnoreRanges bool
 }
 
-// Sink is an HTTP server that takes uploads and remembers them. Every path
-// takes PUT, POST and PATCH of everything, PUT with Content-Range, HEAD, GET and
-// DELETE. A POST with "X-Goog-Resumable: start" makes a session of Google Cloud
-// Storage, and the parts of an S3 multipart upload are told by their query.
-// Signatures are not looked at. Its methods may be called from any goroutine.
+// Sink is an HTTP server that accepts and stores uploads. Every path accepts PUT, POST and PATCH of
+// the whole content, PUT with Content-Range, HEAD, GET and DELETE. A POST with "X-Goog-Resumable:
+// start" creates a Google Cloud Storage session, and the parts of an S3 multipart upload are
+// recognized by their query. Signatures are not checked. Its methods may be called from any
+// goroutine.
 type Sink struct {
 	Server
 	opts SinkOptions
@@ -57,20 +57,20 @@ func StartSink(opts SinkOptions) (*Sink, error) {
 	return s, s.Listen(&http.Server{Handler: http.HandlerFunc(s.serve)}, Options{TLS: opts.TLS, HTTP2: true, Addr: opts.Addr})
 }
 
-// SinkObject is what lies at a path.
+// SinkObject is the object stored at a path.
 type SinkObject struct {
 	// Size is in bytes, SHA256 in lower-case hex.
 	Size   int64
 	SHA256 string
-	// Data is the content, nil where it has more than 64 MiB.
+	// Data is the content, or nil if the content exceeds 64 MiB.
 	Data []byte
-	// ContentType is that of the request that made it. Writes counts how often an
-	// object was made there.
+	// ContentType comes from the request that created the object. Writes counts how many times an
+	// object was created at the path.
 	ContentType string
 	Writes      int
 }
 
-// Object is what lies at a path; ok is false for nothing.
+// Object returns the object at a path; ok is false if there is none.
 func (s *Sink) Object(path string) (o SinkObject, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,15 +81,15 @@ func (s *Sink) Object(path string) (o SinkObject, ok bool) {
 	return at.show(), true
 }
 
-// Received is how many bytes of content came to a path, those of requests that
-// failed included. Of sessions and parts it counts for the object's path.
+// Received returns how many bytes of content were received for a path, including failed requests.
+// The bytes of sessions and parts are attributed to the object's path.
 func (s *Sink) Received(path string) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.received[path]
 }
 
-// WaitReceived waits until n bytes came to a path.
+// WaitReceived waits until n bytes have been received for a path.
 func (s *Sink) WaitReceived(ctx context.Context, path string, n int64) error {
 	for {
 		s.mu.Lock()
@@ -113,7 +113,7 @@ func (s *Sink) Requests() []Request {
 	return slices.Clone(s.requests)
 }
 
-// Count is how many requests of a method came to a path; "" is any.
+// Count returns how many requests with a method were received for a path; "" matches any.
 func (s *Sink) Count(method, path string) (n int) {
 	for _, r := range s.Requests() {
 		if (method == "" || r.Method == method) && (path == "" || r.Path == path) {

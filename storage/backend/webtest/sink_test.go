@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// do makes a request to a sink; the answer is nil when there was none.
+// do sends a request to a sink. It returns nil if there was no response.
 func do(t *testing.T, s *Sink, method, target string, body []byte, headers ...string) *http.Response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, s.URL(target), bytes.NewReader(body))
@@ -29,7 +29,7 @@ func do(t *testing.T, s *Sink, method, target string, body []byte, headers ...st
 	return resp
 }
 
-// status is that of a request, 0 for no answer.
+// status sends a request and returns its status, or 0 if there was no response.
 func status(t *testing.T, s *Sink, method, target string, body []byte, headers ...string) int {
 	t.Helper()
 	if r := do(t, s, method, target, body, headers...); r != nil {
@@ -67,7 +67,7 @@ func TestSinkTakesWhole(t *testing.T) {
 	}
 }
 
-// More than is kept in memory still has its digest.
+// An object that is too large to keep in memory still has its digest.
 func TestSinkTakesLarge(t *testing.T) {
 	s := NewSink(t, SinkOptions{})
 	body := make([]byte, maxStored+1)

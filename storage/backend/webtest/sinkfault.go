@@ -11,38 +11,36 @@ type SinkFaultKind int
 
 // The kinds of faults.
 const (
-	// FaultStatus answers Status once all was read.
+	// FaultStatus responds with Status after reading the whole body.
 	FaultStatus SinkFaultKind = iota + 1
-	// FaultEarly answers Status once At bytes were read, and closes.
+	// FaultEarly responds with Status after reading At bytes, and closes the connection.
 	FaultEarly
-	// FaultCut resets the connection once At bytes were read. Those were taken
-	// where uploads are resumed.
+	// FaultCut resets the connection after reading At bytes. A resumable upload keeps those bytes.
 	FaultCut
-	// FaultLost takes everything, and resets the connection in place of an
-	// answer.
+	// FaultLost accepts the whole request, and resets the connection instead of responding.
 	FaultLost
-	// FaultStall reads nothing more after At bytes, until the client goes.
+	// FaultStall stops reading after At bytes, until the client disconnects.
 	FaultStall
-	// FaultSilent takes everything and does not answer until the client goes.
+	// FaultSilent accepts the whole request and stays silent until the client disconnects.
 	FaultSilent
 )
 
-// SinkFault strikes requests, each as often as it says.
+// SinkFault describes a fault and the requests that it affects.
 type SinkFault struct {
 	Kind SinkFaultKind
-	// Method and Path are those of the requests that are struck, "" for any.
+	// Method and Path select the affected requests; "" matches any.
 	Method, Path string
-	// Skip is how many of these are left alone first, Times how many are struck
-	// then: 0 for one, Always for all.
+	// Skip is how many matching requests pass first. Times is how many fail after that; 0 means
+	// one, and Always means all.
 	Skip, Times int
 	// At is a number of bytes of the request's content.
 	At int64
-	// Status, Location, RetryAfter and Body are answered.
+	// Status, Location, RetryAfter and Body form the response.
 	Status                     int
 	Location, RetryAfter, Body string
 }
 
-// Fault makes requests fail from now on. The first fault that matches counts.
+// Fault makes requests fail from now on. The first matching fault applies.
 func (s *Sink) Fault(f SinkFault) {
 	if f.Times == 0 {
 		f.Times = 1
@@ -52,14 +50,14 @@ func (s *Sink) Fault(f SinkFault) {
 	s.faults = append(s.faults, &f)
 }
 
-// Heal takes all faults back.
+// Heal removes all faults.
 func (s *Sink) Heal() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults = nil
 }
 
-// strike is the fault of a request; its Kind is 0 for none.
+// strike returns the fault for a request; its Kind is 0 if there is none.
 func (s *Sink) strike(method, path string) SinkFault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +76,7 @@ func (s *Sink) strike(method, path string) SinkFault {
 	return SinkFault{}
 }
 
-// reply answers as the fault says.
+// reply writes the fault's response.
 func (f *SinkFault) reply(w http.ResponseWriter) {
 	if f.Location != "" {
 		w.Header()["Location"] = []string{f.Location}
@@ -102,8 +100,8 @@ type taking struct {
 	path  string
 }
 
-// content reads the request's content into write, with the fault that struck.
-// False means that the request was answered, or has come to its end otherwise.
+// content passes the request's content to write, and applies the request's fault. It returns false
+// if a response was sent or the request has ended in another way.
 func (t *taking) content(write func([]byte)) bool {
 	read, buf := int64(0), make([]byte, 64<<10)
 	for {
@@ -137,7 +135,7 @@ func (t *taking) content(write func([]byte)) bool {
 	return true
 }
 
-// taken tells whether a request that was carried out is to be answered.
+// taken reports whether an executed request should get a response.
 func (t *taking) taken() bool {
 	switch t.fault.Kind {
 	case FaultLost:
@@ -175,8 +173,8 @@ func (t *taking) pace(n int) {
 	}
 }
 
-// hang waits until the client or the sink goes. Where not all was read, net/http
-// does not notice that the client goes.
+// hang waits until the client disconnects or the sink is closed. If the body was not read
+// completely, net/http does not notice a disconnect.
 func (t *taking) hang() {
 	select {
 	case <-t.r.Context().Done():

@@ -57,7 +57,7 @@ func (t *taking) object() {
 	}
 }
 
-// done answers a request that was carried out.
+// done responds to a request that was executed.
 func (t *taking) done(status int) {
 	if t.taken() {
 		t.w.WriteHeader(status)
@@ -85,8 +85,8 @@ func (t *taking) show() {
 	_, _ = t.w.Write(o.Data)
 }
 
-// putRange adds a range to what lies at a path. Bytes that are there already are
-// not taken again, and there must be no gap.
+// putRange appends a range to the object at a path. Bytes that are already stored are skipped, and
+// the range must not leave a gap.
 func (t *taking) putRange(value string) {
 	first, _, _, ok := sentRange(value)
 	switch {
@@ -110,8 +110,8 @@ func (t *taking) putRange(value string) {
 	}
 }
 
-// append takes content that begins at first into o. False means that the request
-// was answered.
+// append adds content that begins at offset first to o. It returns false if a response was already
+// sent.
 func (t *taking) append(o *stored, first int64) bool {
 	t.s.mu.Lock()
 	gap := first > o.size

@@ -14,7 +14,7 @@ import (
 type session struct {
 	path string
 	o    *stored
-	// canceled: it was deleted.
+	// canceled is set if the session was deleted.
 	canceled bool
 }
 
@@ -62,8 +62,7 @@ func (t *taking) startSession() {
 	t.done(http.StatusOK)
 }
 
-// session serves a session's URI: a chunk, a question how far it is, or a
-// cancellation.
+// session serves a session's URI. A request is a chunk, a status query, or a cancellation.
 func (t *taking) session(id string) {
 	t.s.mu.Lock()
 	u := t.s.sessions[id]
@@ -110,7 +109,7 @@ func (s *Sink) objectOf(path string) *stored {
 	return s.objects[path]
 }
 
-// multipart serves the parts of an S3 upload, its completion and its abortion.
+// multipart serves the requests that upload parts to, complete or abort an S3 upload.
 func (t *taking) multipart(id, number string) {
 	t.s.mu.Lock()
 	u := t.s.uploads[id]
@@ -151,7 +150,7 @@ func (t *taking) part(u *multipart, number string) {
 	t.done(http.StatusOK)
 }
 
-// complete makes the object of the parts that the request lists, in order.
+// complete assembles the object from the parts that the request lists, in order.
 func (t *taking) complete(id string, u *multipart) {
 	body, err := io.ReadAll(io.LimitReader(t.r.Body, 4<<20))
 	var list struct {

@@ -10,7 +10,7 @@ import (
 // maxStored is how much of an object is kept in memory, in bytes.
 const maxStored = 64 << 20
 
-// stored is what lies at a path, or will.
+// stored is an object that is stored at a path, or is being uploaded there.
 type stored struct {
 	size        int64
 	hash        hash.Hash
@@ -52,7 +52,7 @@ func (s *Sink) store(path string, o *stored) {
 	s.objects[path] = o
 }
 
-// writes is how often an object will have been made at a path; mu is held.
+// writes returns the write count that the next object at a path will have. The caller holds mu.
 func (s *Sink) writes(path string) int {
 	if old := s.objects[path]; old != nil {
 		return old.writes + 1

@@ -1,4 +1,4 @@
-// Package answers says what the error of an S3 server means: why a request failed, and whether it may
+// Package answers classifies the errors of S3 servers: why a request failed, and whether it may
 // have changed something.
 package answers
 
@@ -13,7 +13,7 @@ import (
 	"godwit/storage/s3/aws"
 )
 
-// RequestKind says what a failed request may have changed.
+// RequestKind describes what a failed request may have changed.
 type RequestKind int
 
 // The kinds of requests.
@@ -26,8 +26,8 @@ const (
 
 // Reply describes the response to a failed request.
 type Reply struct {
-	// Status is the HTTP status, 0 when no answer came. It may be 200: some
-	// calls report failure in the body.
+	// Status is the HTTP status, or 0 if there was no response. It may be 200, because some calls
+	// report failure in the body.
 	Status int
 	// Code is the S3 error code, or the status line when the body held none.
 	Code string
@@ -35,13 +35,13 @@ type Reply struct {
 	Sent bool
 }
 
-// Classify maps a failed request to the kind of error it is. The S3 code
-// decides where it is specific, as a proxy or a 200 with an error body makes
-// the status alone unreliable (S3 API reference, "Error responses").
+// Classify returns the kind of error for a failed request. A specific S3 code takes precedence,
+// because proxies and 200 responses with an error body make the status alone unreliable (S3 API
+// reference, "Error responses").
 //
-// A write is ErrUnavailable only if it certainly was not executed: it never
-// left, or the server said that it throttles. Any other 5xx may come from a
-// proxy that gave up waiting, or from a quorum that was reached in part.
+// A write is ErrUnavailable only if it certainly was not executed: the request was never sent, or
+// the server reported throttling. Any other 5xx may come from a proxy that timed out, or from a
+// write that reached only part of a quorum.
 func Classify(n RequestKind, r Reply) storage.Kind {
 	if kind, ok := codeKinds[r.Code]; ok {
 		return kind
@@ -80,16 +80,15 @@ func Classify(n RequestKind, r Reply) storage.Kind {
 // statusClientGone is nginx's status for a request whose client went away.
 const statusClientGone = 499
 
-// transientCodes are errors that do not depend on the request, whatever the status: S3 answers 400
-// RequestTimeout when the connection stalls.
+// transientCodes are errors that do not depend on the request, whatever the status. For example, S3
+// responds with 400 RequestTimeout when the connection stalls.
 var transientCodes = map[string]bool{"RequestTimeout": true, "RequestError": true, "InternalError": true, "SlowDownWrite": true}
 
 // codeKinds are the S3 codes that mean one thing whatever the status.
 var codeKinds = map[string]storage.Kind{
 	minio.NoSuchUpload: storage.ErrNoUpload,
 	"InvalidPart":      storage.ErrPartLost,
-	// No part is planned too small: a late write, which was cut short, has taken the
-	// place of one that was whole.
+	// No part is planned too small, so a late, truncated write must have replaced a complete part.
 	"EntityTooSmall":                 storage.ErrPartLost,
 	"InvalidPartOrder":               storage.ErrInvalid,
 	"EntityTooLarge":                 storage.ErrInvalid,
@@ -122,8 +121,8 @@ var codeKinds = map[string]storage.Kind{
 	"TooManyRequests":                storage.ErrUnavailable,
 }
 
-// keyServicePrefix begins the codes for an encryption key of a bucket that cannot be used: it is
-// disabled, deleted, or not accessible. They come with status 400.
+// keyServicePrefix is the prefix of the codes for a bucket encryption key that is disabled,
+// deleted, or not accessible. These codes come with status 400.
 const keyServicePrefix = "KMS."
 
 // Codes that callers look for.
@@ -131,13 +130,13 @@ const (
 	CodeAccessDenied = "AccessDenied"
 	CodeNoBucket     = minio.NoSuchBucket
 	codeClockSkew    = "RequestTimeTooSkewed"
-	// CodeConditionConflict refuses an upload for good: its parts have to be sent
-	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).
+	// CodeConditionConflict refuses an upload permanently, so its parts must be sent again (S3 API
+	// reference, CompleteMultipartUpload, If-None-Match).
 	CodeConditionConflict = "ConditionalRequestConflict"
 )
 
-// ResponseError is the cause of an error that the server answered with. It
-// holds the code, not the message, which may echo the request.
+// ResponseError is the cause of an error that the server returned. It holds the code but not the
+// message, which may echo the request.
 type ResponseError struct {
 	// Status is the HTTP status and Code the S3 error code.
 	Status int

@@ -61,8 +61,8 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// A write with an uncertain outcome is never classified as definite, and one that was not sent
-// never as unknown.
+// A write with an uncertain outcome is never classified as definite, and a write that was not sent
+// is never classified as unknown.
 func TestClassifyDoubt(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.SampledFrom([]RequestKind{Write, Create, Swap}).Draw(t, "nature")

@@ -84,7 +84,8 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 	if err != nil {
 		return nil, err
 	}
-	// The keys in the environment take precedence, unless they are only the way to the profile's role.
+	// The keys in the environment take precedence, unless they serve only to assume the profile's
+	// role.
 	roleFromEnvironment := p.get("credential_source") == "Environment"
 	switch keys := env.Credentials; {
 	case server.Profile != "" && !roleFromEnvironment:

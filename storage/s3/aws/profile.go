@@ -95,12 +95,12 @@ func LoadSettings() (Settings, error) {
 	return s, nil
 }
 
-// profile is the selected profile of the AWS files, below the variables AWS_*. The zero value is an
-// empty one.
+// profile is the selected profile of the AWS files. The AWS_* variables take precedence over it.
+// The zero value is an empty profile.
 type profile struct {
 	name string
-	// config and credentials are the whole files; sections are those of the profile, in order of
-	// precedence.
+	// config and credentials are the whole files. sections holds the profile's sections, in order
+	// of precedence.
 	config, credentials *ini.File
 	sections            []*ini.Section
 }

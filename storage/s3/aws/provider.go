@@ -10,7 +10,7 @@ import (
 const (
 	// findTimeout bounds one search for credentials. A credential_process may wait for the user.
 	findTimeout = 90 * time.Second
-	// renewAhead is how long before they expire credentials are renewed at the earliest.
+	// renewAhead is the maximum time before expiry at which credentials are renewed.
 	renewAhead = 5 * time.Minute
 )
 

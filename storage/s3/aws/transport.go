@@ -25,27 +25,28 @@ const searchInterval = time.Minute
 // maxRefusal is how many bytes of an error response are read.
 const maxRefusal = 64 << 10
 
-// Transport sends requests to the server of their bucket: below the path of the endpoint,
-// and signed for the region that the server has named. minio-go supports no paths, and needs a
-// request and a permission of its own to find regions.
+// Transport sends requests to the server of their bucket. It prepends the endpoint's path and signs
+// for the region that the server has named. minio-go supports no endpoint paths, and needs an extra
+// request and permission to find regions.
 type Transport struct {
 	Base        http.RoundTripper
 	Credentials *credentials.Credentials
 	// Renewable reports whether Credentials may change.
 	Renewable bool
-	// Path is that of the endpoint, without a slash at its end.
+	// Path is the endpoint's path, without a trailing slash.
 	Path string
-	// Region is the one that minio-go signs for; regions are others, by bucket.
+	// Region is the region that minio-go signs for. regions holds the different regions of
+	// individual buckets.
 	Region  string
 	regions sync.Map
-	// firstRefused is when the first unsigned request was refused since credentials were last looked
-	// for; nil if none was.
+	// firstRefused is the time of the first refusal of an unsigned request since the last search
+	// for credentials, or nil.
 	firstRefused atomic.Pointer[time.Time]
 }
 
-// Send sends a request for a bucket, and repeats it after a wrong region or expired credentials,
-// because it was not executed then. Changed reports whether the request differs from the one that
-// minio-go has signed.
+// Send sends a request for a bucket. It retries after a wrong region or expired credentials,
+// because the request was not executed in those cases. changed reports whether the request differs
+// from the one that minio-go has signed.
 func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.Response, error) {
 	region := t.Region
 	if known, ok := t.regions.Load(bucket); ok {
@@ -69,8 +70,9 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 	return t.sendTo(req, region, changed)
 }
 
-// needsCredentials reports whether a response is a reason to look for credentials again: those in
-// use have expired or were replaced, or there were none and that has been a problem for a while.
+// needsCredentials reports whether a response is a reason to search for credentials again: either
+// the current credentials have expired or were replaced, or there are none and requests have been
+// refused for a while.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
 		return strings.HasPrefix(code, CodeExpired) || t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
@@ -105,8 +107,8 @@ var regionalHost = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(.*\bs3(?:\.dualstack)?\.)[a-z0-9-]+(\.amazonaws\.com(?:\.cn)?)$`)
 })
 
-// hostIn returns the host that serves a region in place of another. minio-go does not
-// know the newest regions.
+// hostIn returns the equivalent of host in the given region. minio-go does not know the newest
+// regions.
 func hostIn(region, host string) string {
 	return regionalHost().ReplaceAllString(host, "${1}"+region+"${2}")
 }
@@ -131,8 +133,8 @@ func (t *Transport) sign(req *http.Request, region string) (*http.Request, error
 	return req, nil
 }
 
-// withErrorBody returns a response with the reason of an error. The response to HEAD has none, so
-// GET is sent too.
+// withErrorBody returns a response whose body has the reason for an error. A response to HEAD has
+// no body, so a GET is sent too.
 func (t *Transport) withErrorBody(req *http.Request, region string, resp *http.Response) *http.Response {
 	if req.Method != http.MethodHead || !isRefusal(resp) {
 		return resp

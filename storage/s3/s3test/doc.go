@@ -1,8 +1,7 @@
 // Package s3test provides S3 servers for tests.
 //
-// [StartVersity] runs a real one, versitygw, as a process of its own over a
-// temporary folder. [NewFake] is a small one inside the test, whose answers
-// can be made to fail: before or after the request was carried out, by status,
-// by a lost reply, by silence. The fake keeps what it is sent, or only counts
-// it ([Fake.Discard]), for benchmarks.
+// [StartVersity] runs a real server, versitygw, as a separate process on a temporary folder.
+// [NewFake] starts a small in-process server whose requests can be made to fail, before or after
+// they are executed, with a status, a lost response or silence. The fake stores the content that it
+// receives or, for benchmarks, only counts it ([Fake.Discard]).
 package s3test

@@ -18,7 +18,7 @@ type Fake struct {
 	Endpoint string
 
 	mu sync.Mutex // guards the fields below
-	// objects is by "bucket/key", uploads by id.
+	// objects is keyed by "bucket/key", and uploads by id.
 	objects map[string]*object
 	uploads map[string]*upload
 	faults  func(Call) Fault
@@ -62,21 +62,21 @@ type Call struct {
 	Header http.Header
 }
 
-// Fault says how a call goes wrong. The zero value is no fault.
+// Fault describes how a call fails. The zero value is no fault.
 type Fault struct {
 	// Status and Code replace the response. A status of 200 comes with an error body, as S3 does
 	// for CompleteMultipartUpload.
 	Status int
 	Code   string
-	// Raw is answered as the body instead of an S3 error, with Status.
+	// Raw is sent as the body, with Status, instead of an S3 error.
 	Raw string
-	// Drop closes the connection without an answer.
+	// Drop closes the connection without a response.
 	Drop bool
-	// Apply carries the request out before it goes wrong.
+	// Apply executes the request before the fault takes effect.
 	Apply bool
 	// Wait holds the call until the channel is closed or the client is gone.
 	Wait <-chan struct{}
-	// Header is added to the answer.
+	// Header is added to the response.
 	Header http.Header
 }
 
@@ -106,8 +106,8 @@ func (f *Fake) SetFaults(faults func(Call) Fault) {
 	f.faults = faults
 }
 
-// Discard makes the fake store only the sizes of parts and objects, without checksums: it measures
-// the client.
+// Discard makes the fake store only the sizes of parts and objects, without checksums, so that a
+// benchmark measures the client.
 func (f *Fake) Discard() *Fake {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -123,7 +123,7 @@ func (f *Fake) Ignore(headers ...string) {
 	f.ignores = headers
 }
 
-// SetClock replaces the server's clock, which dates answers and uploads.
+// SetClock replaces the server's clock, which dates responses and uploads.
 func (f *Fake) SetClock(now func() time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -146,7 +146,8 @@ func (f *Fake) completeUpload(req *request) (answer, *failure) {
 	if failed := f.check(req); failed != nil {
 		return answer{}, failed
 	}
-	// Joining the parts takes long. Others are served meanwhile, so look again after it.
+	// Joining the parts is slow. Other requests are served in the meantime, so check the state
+	// again afterwards.
 	parts := maps.Clone(u.parts)
 	f.mu.Unlock()
 	o, failed := u.assemble(parts, list.Part)

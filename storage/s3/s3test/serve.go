@@ -28,8 +28,8 @@ type request struct {
 	body   []byte
 	// size is the length of a body that was discarded.
 	size int64
-	// crc and etag are those of the body. They are computed before the lock is taken:
-	// it may take seconds on a busy machine, and would hold up all other requests.
+	// crc and etag are the checksums of the body. They are computed before the lock is taken,
+	// because that may take seconds on a busy machine and would block all other requests.
 	crc  uint64
 	etag string
 }
@@ -150,7 +150,7 @@ func (f *Fake) discarding(op string) bool {
 	return f.discard && (op == "UploadPart" || op == "PutObject")
 }
 
-// receive reads the body whole: a cut body changes nothing, as in S3.
+// receive reads the whole body first, so that a truncated body changes nothing, as in S3.
 func (req *request) receive(discard bool) (err error) {
 	if discard {
 		req.size, err = io.Copy(io.Discard, req.Body)

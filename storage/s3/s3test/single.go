@@ -121,7 +121,7 @@ func (f *Fake) listObjects(req *request) (answer, *failure) {
 	return reply(page), nil
 }
 
-// pageLimit reads a page size; S3's default and most is 1000.
+// pageLimit parses a page size. The default and the maximum in S3 are 1000.
 func pageLimit(s string) int {
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 1 || n > 1000 {

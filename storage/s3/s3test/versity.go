@@ -27,7 +27,7 @@ const (
 // startTimeout is how long a server may take to answer.
 const startTimeout = 20 * time.Second
 
-// ErrNoVersity tells why versitygw cannot be run on this machine.
+// ErrNoVersity means that versitygw cannot be run on this machine.
 var ErrNoVersity = errors.New("versitygw cannot be run here")
 
 // Versity is a running versitygw.
@@ -73,7 +73,7 @@ func OpenVersity(folder string) (*Versity, error) {
 	return v, err
 }
 
-// Close ends it.
+// Close stops the server.
 func (v *Versity) Close() {
 	v.cmd.Process.Kill() //nolint:errcheck // it may have ended
 	<-v.exited
@@ -125,8 +125,8 @@ func (v *Versity) start(program string) error {
 	return fmt.Errorf("start versitygw: %w: %s", err, output.String())
 }
 
-// waitHealthy waits until the server reports that it is healthy, at a random path, because a
-// server of another test may have taken the port. It fails if the server ends before.
+// waitHealthy waits until the server reports that it is healthy, and fails if the server exits
+// first. The health path is random, because another test's server may have taken the port.
 func (v *Versity) waitHealthy(health string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()

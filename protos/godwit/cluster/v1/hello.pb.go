@@ -21,15 +21,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Hello asks a member whether two nodes can work on the same transfers. A node
-// that starts says it to every other one.
+// Hello asks a member whether the two nodes can work on the same transfers. A starting node sends
+// it to every other node.
 type Hello struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A text that only those with the same secrets key can open.
+	// A text that only nodes with the same secrets key can decrypt.
 	Sealed []byte `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// The asker's file roots.
+	// The sender's file roots.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
-	// The name of a file that lies in each of them at the moment.
+	// The name of a file that currently exists in each of the roots.
 	Marker        string `protobuf:"bytes,3,opt,name=marker,proto3" json:"marker,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -91,7 +91,7 @@ type HelloResult struct {
 	SameKey bool                   `protobuf:"varint,1,opt,name=same_key,json=sameKey,proto3" json:"same_key,omitempty"`
 	// The member's own file roots.
 	Roots []string `protobuf:"bytes,2,rep,name=roots,proto3" json:"roots,omitempty"`
-	// Those of the asker's in which the member sees the marker.
+	// The sender's roots in which the member sees the marker.
 	Shared        []string `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

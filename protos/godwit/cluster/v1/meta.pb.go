@@ -4,8 +4,8 @@
 // 	protoc        v3.21.12
 // source: godwit/cluster/v1/meta.proto
 
-// What nodes tell each other by gossip. Not part of the public surface, but
-// read by the next and the previous version: fields are only added.
+// The messages that nodes exchange by gossip. They are not part of the public API, but the next and
+// the previous version read them, so fields are only added.
 
 package clusterv1
 
@@ -24,30 +24,30 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Meta is what a node says of itself. Gossip carries at most 512 bytes of it.
+// Meta is a node's description of itself. Gossip limits it to 512 bytes.
 type Meta struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One life of the node's process, and how many lives there have been.
+	// The id of this run of the node's process, and the number of runs so far.
 	Incarnation string `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Epoch       uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// host:port as others reach it.
+	// The host:port at which other nodes reach the node.
 	ApiAddr    string `protobuf:"bytes,3,opt,name=api_addr,json=apiAddr,proto3" json:"api_addr,omitempty"`
 	RemoteAddr string `protobuf:"bytes,4,opt,name=remote_addr,json=remoteAddr,proto3" json:"remote_addr,omitempty"`
-	// Of the program.
+	// The version of the program.
 	Version string `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
-	// Its share of the shards, beside the weights of others.
+	// The node's share of the shards, relative to the weights of other nodes.
 	Weight uint32 `protobuf:"varint,6,opt,name=weight,proto3" json:"weight,omitempty"`
-	// It gives away what it has.
+	// The node is handing its work to other nodes.
 	Draining bool `protobuf:"varint,7,opt,name=draining,proto3" json:"draining,omitempty"`
-	// It is given nothing.
+	// The node receives no new work.
 	Cordoned bool `protobuf:"varint,8,opt,name=cordoned,proto3" json:"cordoned,omitempty"`
-	// It has just come back and is given nothing for a moment.
+	// The node has just returned and briefly receives no work.
 	Held bool `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
-	// It does not count yet: it still looks whether it belongs here.
+	// The node is not a member yet: it is still checking that it belongs in this cluster.
 	Joining bool `protobuf:"varint,10,opt,name=joining,proto3" json:"joining,omitempty"`
-	// What all nodes of a cluster have in common: the state store's identity, the
-	// number of shards, and how they work together. The last rises when the version
-	// before could not read the records or answer the requests of this one.
+	// Values that all nodes of a cluster share: the identity of the state store, the number of
+	// shards, and the protocol version. The protocol version increases when the previous release
+	// could not read the records or handle the requests of the new release.
 	ClusterId     string `protobuf:"bytes,11,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	Shards        uint32 `protobuf:"varint,12,opt,name=shards,proto3" json:"shards,omitempty"`
 	Protocol      uint32 `protobuf:"varint,13,opt,name=protocol,proto3" json:"protocol,omitempty"`
@@ -176,7 +176,7 @@ func (x *Meta) GetProtocol() uint32 {
 	return 0
 }
 
-// Note is what one node tells another directly.
+// Note is a direct message from one node to another.
 type Note struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -248,7 +248,7 @@ type isNote_Kind interface {
 }
 
 type Note_Leaving struct {
-	// The gossip name of the sender, who leaves in good order.
+	// The gossip name of the sender, which is leaving gracefully.
 	Leaving string `protobuf:"bytes,1,opt,name=leaving,proto3,oneof"`
 }
 
@@ -261,8 +261,8 @@ func (*Note_Leaving) isNote_Kind() {}
 
 func (*Note_Load) isNote_Kind() {}
 
-// Load is the work that a node has, and what the node could give to others.
-// The fields are those of placement.Load.
+// Load describes the work of a node, and the part of it that could move to other nodes. The fields
+// are those of placement.Load.
 type Load struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The gossip name of the sender, and a number that grows with each change.
@@ -421,10 +421,10 @@ func (x *Load) GetOffers() []*Load_Offer {
 	return nil
 }
 
-// State goes along when two nodes compare everything.
+// State is sent when two nodes exchange their full gossip state.
 type State struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The gossip names of those who have left in good order.
+	// The gossip names of the nodes that have left gracefully.
 	Left          []string `protobuf:"bytes,1,rep,name=left,proto3" json:"left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

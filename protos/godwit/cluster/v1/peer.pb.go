@@ -4,9 +4,8 @@
 // 	protoc        v3.21.12
 // source: godwit/cluster/v1/peer.proto
 
-// What the nodes of one cluster ask each other. Nodes of two versions run side
-// by side: kinds and fields are only added, and a node answers a kind that it
-// does not know with an error.
+// The requests between the nodes of one cluster. Nodes of two versions run side by side, so kinds
+// and fields are only added, and a node responds to an unknown kind with an error.
 
 package clusterv1
 
@@ -31,7 +30,7 @@ const (
 type CreateCall struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Transfer *v1.Transfer           `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// Takes the place of what was asked for before.
+	// Replaces the settings of an existing transfer.
 	Replace       bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -85,7 +84,7 @@ func (x *CreateCall) GetReplace() bool {
 type CommandCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Refused unless it is the current one, when not empty.
+	// If not empty, the command is refused unless this is the current etag.
 	Etag string `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
 	// Types that are valid to be assigned to Command:
 	//
@@ -553,7 +552,7 @@ func (x *Cancel) GetReason() string {
 	return ""
 }
 
-// Update changes what is present.
+// Update changes the fields that are set.
 type Update struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A sealed godwit.record.v1.Secret with source, headers and network.
@@ -566,8 +565,8 @@ type Update struct {
 	RateSchedule    string  `protobuf:"bytes,90,opt,name=rate_schedule,json=rateSchedule,proto3" json:"rate_schedule,omitempty"`
 	Group           *string `protobuf:"bytes,7,opt,name=group,proto3,oneof" json:"group,omitempty"`
 	CompletionGroup *string `protobuf:"bytes,8,opt,name=completion_group,json=completionGroup,proto3,oneof" json:"completion_group,omitempty"`
-	// What is changed of the headers, when not all are replaced; those to be set
-	// and appended are sealed.
+	// Changes to individual headers, if not all headers are replaced. Headers to set or append are
+	// sealed.
 	RemoveHeaders []string `protobuf:"bytes,9,rep,name=remove_headers,json=removeHeaders,proto3" json:"remove_headers,omitempty"`
 	SetHeaders    bool     `protobuf:"varint,10,opt,name=set_headers,json=setHeaders,proto3" json:"set_headers,omitempty"`
 	AppendHeaders bool     `protobuf:"varint,11,opt,name=append_headers,json=appendHeaders,proto3" json:"append_headers,omitempty"`
@@ -722,11 +721,11 @@ func (x *Update) GetWhileAttached() bool {
 	return false
 }
 
-// GetCall asks for a transfer, ExplainCall also why it does not run.
+// GetCall requests a transfer. ExplainCall also requests the reasons why it is not running.
 type GetCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// A client that follows the transfer asks.
+	// The request comes from a client that follows the transfer.
 	Attached      bool `protobuf:"varint,2,opt,name=attached,proto3" json:"attached,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -820,16 +819,16 @@ func (x *ExplainCall) GetId() string {
 	return ""
 }
 
-// PieceCall asks for bytes of a download that runs, and waits for them a moment.
+// PieceCall requests bytes of a running download, and waits briefly for them.
 type PieceCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Names the reader, whose earlier wishes this one replaces.
+	// Identifies the reader. This request replaces the reader's earlier requests.
 	Reader string `protobuf:"bytes,2,opt,name=reader,proto3" json:"reader,omitempty"`
 	Offset int64  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	// How many bytes behind the piece the reader will want soon.
+	// The number of bytes after the piece that the reader will need soon.
 	Ahead int64 `protobuf:"varint,4,opt,name=ahead,proto3" json:"ahead,omitempty"`
-	// The reader wants nothing any more.
+	// The reader needs no more bytes.
 	Leaves        bool `protobuf:"varint,5,opt,name=leaves,proto3" json:"leaves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -900,11 +899,11 @@ func (x *PieceCall) GetLeaves() bool {
 	return false
 }
 
-// PieceResult has no data when none came in time.
+// PieceResult has no data if none arrived in time.
 type PieceResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
-	// Of the content that the bytes belong to.
+	// Identifies the content that the bytes belong to.
 	Tag string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`
 	// The node does not fetch this transfer.
 	Idle          bool `protobuf:"varint,3,opt,name=idle,proto3" json:"idle,omitempty"`
@@ -963,17 +962,17 @@ func (x *PieceResult) GetIdle() bool {
 	return false
 }
 
-// Result answers the calls for one transfer.
+// Result is the response to the calls for one transfer.
 type Result struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Snapshot *Snapshot              `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	Created  bool                   `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"`
 	Reasons  []string               `protobuf:"bytes,3,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	Error    *v1.Error              `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// The node does not have the transfer at the moment: certainly nothing was
-	// carried out, and another node may know it.
+	// The node does not currently have the transfer. The call was certainly not executed, and another
+	// node may have the transfer.
 	Elsewhere bool `protobuf:"varint,5,opt,name=elsewhere,proto3" json:"elsewhere,omitempty"`
-	// Who has it still, if the node knows.
+	// The node that still holds the transfer, if known.
 	Holder        string `protobuf:"bytes,6,opt,name=holder,proto3" json:"holder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1054,7 +1053,7 @@ func (x *Result) GetHolder() string {
 // Snapshot is a transfer as users see it: without secrets.
 type Snapshot struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its parts are left out, ranges stand for them.
+	// The parts are omitted; ranges replaces them.
 	Transfer *v1.Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// URLs without queries.
 	Source   string   `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
@@ -1231,7 +1230,7 @@ func (x *Range) GetLength() int64 {
 	return 0
 }
 
-// ListCall asks a node for a page of the transfers that it has.
+// ListCall requests a page of a node's transfers.
 type ListCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Statuses        []string               `protobuf:"bytes,1,rep,name=statuses,proto3" json:"statuses,omitempty"`
@@ -1245,14 +1244,14 @@ type ListCall struct {
 	Destination     string                 `protobuf:"bytes,10,opt,name=destination,proto3" json:"destination,omitempty"`
 	Order           int32                  `protobuf:"varint,11,opt,name=order,proto3" json:"order,omitempty"`
 	Descending      bool                   `protobuf:"varint,12,opt,name=descending,proto3" json:"descending,omitempty"`
-	// With after_id, where the last page ended in this order.
+	// Together with after_id, the sort position at which the previous page ended.
 	AfterKey       int64  `protobuf:"varint,16,opt,name=after_key,json=afterKey,proto3" json:"after_key,omitempty"`
 	Search         string `protobuf:"bytes,13,opt,name=search,proto3" json:"search,omitempty"`
 	NeedsAttention bool   `protobuf:"varint,14,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
 	AttentionCode  string `protobuf:"bytes,15,opt,name=attention_code,json=attentionCode,proto3" json:"attention_code,omitempty"`
-	// Only id, status and what orders them is wanted of transfers.
+	// Only the id, the status and the sort key of each transfer are needed.
 	Brief bool `protobuf:"varint,17,opt,name=brief,proto3" json:"brief,omitempty"`
-	// Destinations in their canonical form, of which any will do.
+	// Destinations in canonical form; a transfer must match one of them.
 	Destinations []string `protobuf:"bytes,18,rep,name=destinations,proto3" json:"destinations,omitempty"`
 	// Empty for the default namespace.
 	Namespace     string `protobuf:"bytes,19,opt,name=namespace,proto3" json:"namespace,omitempty"`
@@ -1419,7 +1418,7 @@ func (x *ListCall) GetNamespace() string {
 type ListResult struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*Snapshot            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	// There are more behind the last one.
+	// More transfers follow this page.
 	More bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
 	// A bit for each shard whose transfers the node knows.
 	Shards        []byte    `protobuf:"bytes,3,opt,name=shards,proto3" json:"shards,omitempty"`
@@ -1486,11 +1485,11 @@ func (x *ListResult) GetError() *v1.Error {
 	return nil
 }
 
-// FollowCall waits for changes of the node's transfers. The reader is kept for
-// the asker between calls.
+// FollowCall waits for changes of the node's transfers. The node keeps the caller's reader between
+// calls.
 type FollowCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Names the asker's subscription.
+	// Identifies the caller's subscription.
 	Reader        string `protobuf:"bytes,1,opt,name=reader,proto3" json:"reader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1536,7 +1535,7 @@ func (x *FollowCall) GetReader() string {
 type FollowResult struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*Snapshot            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	// The reader is new: what changed before is not known to it.
+	// The reader is new, so it has missed any earlier changes.
 	Fresh         bool `protobuf:"varint,2,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1586,7 +1585,7 @@ func (x *FollowResult) GetFresh() bool {
 	return false
 }
 
-// OwnersCall says that the table of owners has changed.
+// OwnersCall announces that the table of owners has changed.
 type OwnersCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1659,7 +1658,7 @@ func (*OwnersResult) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
-// StatusCall asks what a node runs.
+// StatusCall requests the status of a node's work.
 type StatusCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only the transfers of this namespace are counted; all if it is empty.
@@ -1711,7 +1710,7 @@ type StatusResult struct {
 	// Transfers by status, and those that need attention by error code.
 	Transfers map[string]int32 `protobuf:"bytes,4,rep,name=transfers,proto3" json:"transfers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Attention map[string]int32 `protobuf:"bytes,5,rep,name=attention,proto3" json:"attention,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// Bytes a second.
+	// Bytes per second.
 	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
 	Sent     int64 `protobuf:"varint,7,opt,name=sent,proto3" json:"sent,omitempty"`
 	// The counts include summaries that have not been compared with their records yet.
@@ -1792,7 +1791,7 @@ func (x *StatusResult) GetUnverified() bool {
 	return false
 }
 
-// RoleCall changes what a node is given.
+// RoleCall changes whether a node is draining or cordoned.
 type RoleCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Draining      bool                   `protobuf:"varint,1,opt,name=draining,proto3" json:"draining,omitempty"`
@@ -1881,8 +1880,8 @@ func (*RoleResult) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
-// HostLimitCall tells the node that keeps an origin host's limit how many transfers
-// of the asker are bound for it.
+// HostLimitCall reports the caller's demand for origin hosts to the node that enforces their
+// limits.
 type HostLimitCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Demands       []*HostDemand          `protobuf:"bytes,1,rep,name=demands,proto3" json:"demands,omitempty"`
@@ -1931,10 +1930,10 @@ type HostDemand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A host, or "namespace/NAME" in a demand for slots under a quota.
 	Host string `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
-	// Those that run or wait, and the connections that they may have.
+	// The number of running or waiting transfers, and of the connections that they may have.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
-	// The host asked the asker to be left alone until then.
+	// The host has asked the caller to send no requests before this time.
 	BusyUntil *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// How many jobs of the namespace may run on all nodes together; 0 for a host.
 	Quota int64 `protobuf:"varint,5,opt,name=quota,proto3" json:"quota,omitempty"`
@@ -2063,7 +2062,7 @@ func (x *HostLimitResult) GetLeases() []*HostLease {
 type HostLease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Host  string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
-	// How many connections the asker may open to the host.
+	// How many connections the caller may open to the host.
 	Connections int32                  `protobuf:"varint,2,opt,name=connections,proto3" json:"connections,omitempty"`
 	BusyUntil   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=busy_until,json=busyUntil,proto3" json:"busy_until,omitempty"`
 	// The namespaces that have more than their share of the connections, while another has less.
@@ -2130,14 +2129,14 @@ func (x *HostLease) GetSurplus() []string {
 	return nil
 }
 
-// EntityCall asks a completion group, a transfer group or a task.
+// EntityCall is a request to a completion group, a transfer group or a task.
 type EntityCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "g", "q" or "k".
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Id   string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Op   string `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
-	// A message that belongs to the op.
+	// The request message; its type depends on op.
 	Body          []byte `protobuf:"bytes,4,opt,name=body,proto3" json:"body,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2402,12 +2401,12 @@ func (x *EntityListResult) GetShards() []byte {
 	return nil
 }
 
-// CensusCall asks a node for its members of a set.
+// CensusCall requests the members of a set that a node has.
 type CensusCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Group           string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	CompletionGroup string                 `protobuf:"bytes,2,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
-	// Asks for the members behind this id, at most limit; 0 is no limit.
+	// Requests at most limit members after this id; a limit of 0 means no limit.
 	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
 	Limit         int32  `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2534,7 +2533,7 @@ func (x *CensusResult) GetNext() string {
 	return ""
 }
 
-// Member is what a set is told of one of its transfers.
+// Member is the state of one transfer, as reported to its set.
 type Member struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2542,13 +2541,13 @@ type Member struct {
 	Priority  string                 `protobuf:"bytes,3,opt,name=priority,proto3" json:"priority,omitempty"`
 	Created   *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=created,proto3" json:"created,omitempty"`
 	NotBefore *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
-	// It has a turn of its transfer group, or may be running on another node.
+	// The transfer has a turn in its transfer group, or may be running on another node.
 	Turn            bool   `protobuf:"varint,6,opt,name=turn,proto3" json:"turn,omitempty"`
 	Group           string `protobuf:"bytes,7,opt,name=group,proto3" json:"group,omitempty"`
 	CompletionGroup string `protobuf:"bytes,8,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
-	// It was running before, somewhere.
+	// The transfer has run before, on any node.
 	Started bool `protobuf:"varint,9,opt,name=started,proto3" json:"started,omitempty"`
-	// Orders what one source says of a member: messages may overtake each other.
+	// Orders the reports of one sender about a member, because messages may arrive out of order.
 	Source        string `protobuf:"bytes,10,opt,name=source,proto3" json:"source,omitempty"`
 	Sequence      uint64 `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2662,7 +2661,7 @@ func (x *Member) GetSequence() uint64 {
 	return 0
 }
 
-// TurnCall gives a transfer its turn, or takes it back.
+// TurnCall grants or revokes the turn of a transfer.
 type TurnCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2728,13 +2727,13 @@ type CompletionState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Group *v1.CompletionGroup    `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Etag  string                 `protobuf:"bytes,2,opt,name=etag,proto3" json:"etag,omitempty"`
-	// Without secrets: for the answer to users.
+	// Member counts for the response to users, without secrets.
 	Total     int32    `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
 	Completed int32    `protobuf:"varint,4,opt,name=completed,proto3" json:"completed,omitempty"`
 	Failed    int32    `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
 	Canceled  int32    `protobuf:"varint,6,opt,name=canceled,proto3" json:"canceled,omitempty"`
 	WaitingOn []string `protobuf:"bytes,7,rep,name=waiting_on,json=waitingOn,proto3" json:"waiting_on,omitempty"`
-	// The call created it.
+	// The call created the group.
 	Created       bool `protobuf:"varint,8,opt,name=created,proto3" json:"created,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2889,7 +2888,7 @@ type GroupState struct {
 	Queued  int32                  `protobuf:"varint,5,opt,name=queued,proto3" json:"queued,omitempty"`
 	Paused  int32                  `protobuf:"varint,6,opt,name=paused,proto3" json:"paused,omitempty"`
 	Order   []string               `protobuf:"bytes,7,rep,name=order,proto3" json:"order,omitempty"`
-	// The call created it.
+	// The call created the group.
 	Created       bool `protobuf:"varint,8,opt,name=created,proto3" json:"created,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2981,8 +2980,8 @@ func (x *GroupState) GetCreated() bool {
 	return false
 }
 
-// MemberCall tells a completion group of one of its members, or asks whether it
-// counts it: then status is empty.
+// MemberCall reports the status of a member to its completion group. With an empty status, it asks
+// whether the transfer is a member.
 type MemberCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3035,7 +3034,7 @@ func (x *MemberCall) GetStatus() string {
 	return ""
 }
 
-// GroupChange changes what is present.
+// GroupChange changes the fields that are set.
 type GroupChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Etag          string                 `protobuf:"bytes,1,opt,name=etag,proto3" json:"etag,omitempty"`
@@ -3225,8 +3224,8 @@ func (*Empty) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
-// ShareCall asks the node that shares out the rate of a network link for some of it. It
-// is answered when the bytes may be moved.
+// ShareCall requests bandwidth from the node that distributes the rate of a network link. The node
+// responds when the bytes may be moved.
 type ShareCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Link  string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"`
@@ -3324,8 +3323,8 @@ func (*ShareResult) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
-// LeadCall asks which transfer fetches what a key names: the one that asks, if there is
-// none, or if it is the one that was found to be of no use.
+// LeadCall asks which transfer fetches the content that key identifies. The caller becomes that
+// transfer if there is none, or if the current one is the transfer named in lost.
 type LeadCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`

@@ -4,7 +4,7 @@
 // 	protoc        v3.21.12
 // source: godwit/record/v1/batch.proto
 
-// The record of a batch, and what a batch reports to its sync.
+// The record of a batch, and the status that a batch reports to its sync.
 
 package recordv1
 
@@ -37,12 +37,12 @@ type Batch struct {
 	// The prefix of the sync's pages, and the page with the entries.
 	Pages string   `protobuf:"bytes,7,opt,name=pages,proto3" json:"pages,omitempty"`
 	Plan  *PageRef `protobuf:"bytes,5,opt,name=plan,proto3" json:"plan,omitempty"`
-	// The batch carries out the deletions of its page instead of the other actions.
+	// The batch executes the deletions of its page instead of the other actions.
 	Deletes  bool                   `protobuf:"varint,6,opt,name=deletes,proto3" json:"deletes,omitempty"`
 	Created  *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=created,proto3" json:"created,omitempty"`
 	Paused   bool                   `protobuf:"varint,11,opt,name=paused,proto3" json:"paused,omitempty"`
 	Canceled bool                   `protobuf:"varint,12,opt,name=canceled,proto3" json:"canceled,omitempty"`
-	// The entries that were carried out; absent once the batch has ended.
+	// The entries that were executed; absent once the batch has ended.
 	Finished *Page `protobuf:"bytes,13,opt,name=finished,proto3" json:"finished,omitempty"`
 	// The page with the outcomes. The batch has ended if this is set.
 	Result *PageRef `protobuf:"bytes,15,opt,name=result,proto3" json:"result,omitempty"`
@@ -187,7 +187,7 @@ type BatchStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The counts of the whole page.
 	Counts *Counts `protobuf:"bytes,1,opt,name=counts,proto3" json:"counts,omitempty"`
-	// The number of bytes that were copied of pending entries.
+	// The number of bytes of pending entries that have been copied.
 	InFlight int64 `protobuf:"varint,2,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
 	// Why the batch waits; empty while it works.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -195,7 +195,7 @@ type BatchStatus struct {
 	Paused bool `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
 	// As in Batch.
 	Result *PageRef `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`
-	// The problem that the batch waits out or, with a result, that has ended it.
+	// The error that the batch is waiting on or, if result is set, the error that ended the batch.
 	Error         *Error `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -81,7 +81,7 @@ func (x *EndedPage) GetShards() map[uint32][]byte {
 
 type EndedShard struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A reader ignores summaries of any format but its own.
+	// A reader ignores summaries in any format other than its own.
 	Format        uint32         `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
 	Records       []*EndedRecord `protobuf:"bytes,2,rep,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -4,9 +4,9 @@
 // 	protoc        v3.21.12
 // source: godwit/record/v1/record.proto
 
-// What godwit keeps in its state store. Not part of the public surface, but
-// read by the next and the previous version: fields are only added, and fields
-// that a version does not know are kept when it rewrites a record.
+// The records in godwit's state store. They are not part of the public API, but the next and the
+// previous version read them. Fields are therefore only added, and a version keeps unknown fields
+// when it rewrites a record.
 
 package recordv1
 
@@ -27,19 +27,19 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Envelope surrounds every record.
+// Envelope wraps every record.
 type Envelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Version of the body's meaning; a reader refuses one above its own.
+	// The format version of the body. A reader refuses a version above its own.
 	Format uint32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
-	// Unlike in any other write: tells a lost reply from a lost race, and keeps
-	// two bodies from ever being equal.
+	// Unique to each write. It distinguishes a lost response from a lost race, and keeps two bodies
+	// from ever being equal.
 	WriteId []byte `protobuf:"bytes,2,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
 	// Grows with every change of ownership.
 	Epoch uint64 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// Grows with every write.
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// Who may write this record.
+	// The node that may write this record.
 	Owner *Owner `protobuf:"bytes,5,opt,name=owner,proto3" json:"owner,omitempty"`
 	// xxhash64 of body.
 	Checksum uint64 `protobuf:"fixed64,6,opt,name=checksum,proto3" json:"checksum,omitempty"`
@@ -131,9 +131,9 @@ func (x *Envelope) GetBody() []byte {
 type Owner struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// One life of a node's process.
+	// Identifies one run of a node's process.
 	Incarnation string `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// The owner gave it up: anyone may claim.
+	// The owner has released the record, so any node may claim it.
 	Released      bool `protobuf:"varint,3,opt,name=released,proto3" json:"released,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -196,7 +196,7 @@ type Cluster struct {
 	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Shards     uint32                 `protobuf:"varint,2,opt,name=shards,proto3" json:"shards,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	// A copy of records is being put back: no node may use the store yet.
+	// A backup of the records is being restored, so no node may use the store yet.
 	Restoring     bool `protobuf:"varint,4,opt,name=restoring,proto3" json:"restoring,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -270,32 +270,32 @@ type Lease struct {
 	Version     string                 `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
 	// Counts the incarnations of this node.
 	Epoch uint64 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// host:port, as other nodes reach them.
+	// The addresses (host:port) at which other nodes reach the node.
 	ApiAddr    string `protobuf:"bytes,7,opt,name=api_addr,json=apiAddr,proto3" json:"api_addr,omitempty"`
 	RemoteAddr string `protobuf:"bytes,8,opt,name=remote_addr,json=remoteAddr,proto3" json:"remote_addr,omitempty"`
 	GossipAddr string `protobuf:"bytes,9,opt,name=gossip_addr,json=gossipAddr,proto3" json:"gossip_addr,omitempty"`
-	// What an operator asked for; it outlives the process.
+	// Set by an operator; survives a restart of the process.
 	Draining bool `protobuf:"varint,10,opt,name=draining,proto3" json:"draining,omitempty"`
 	Cordoned bool `protobuf:"varint,11,opt,name=cordoned,proto3" json:"cordoned,omitempty"`
-	// Some of the transfers that run, so that whoever takes over begins with
-	// them.
+	// Some of the running transfers, so that a node that takes over can start with them.
 	Running []string `protobuf:"bytes,12,rep,name=running,proto3" json:"running,omitempty"`
-	// For versions that take shards without revoking the lease: how long the node works without a
-	// renewal, 10 s if unset. A lease with an expiry has a year here, so that they never do.
+	// How long the node works without a renewal; 10 s if unset. Only versions that take shards
+	// without revoking the lease use this field. A lease with an expiry sets it to a year, so that
+	// those versions never take its shards.
 	Timeout *durationpb.Duration `protobuf:"bytes,13,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// The node works only on shards that the record "owners" gives it. Older versions
-	// and commands on a data folder do not.
+	// The node works only on shards that the record "owners" assigns to it. False for older versions
+	// and for commands on a data folder.
 	UsesOwners bool `protobuf:"varint,14,opt,name=uses_owners,json=usesOwners,proto3" json:"uses_owners,omitempty"`
 	// The last incarnations of this process that lost the lease; they have not crashed.
 	Fenced []string `protobuf:"bytes,15,rep,name=fenced,proto3" json:"fenced,omitempty"`
 	// How long the lease must be without a renewal before another node may revoke it.
 	Expiry *durationpb.Duration `protobuf:"bytes,16,opt,name=expiry,proto3" json:"expiry,omitempty"`
-	// The node does not work, and renews the lease before it does.
+	// The node has no work, and renews the lease before it starts any.
 	Idle bool `protobuf:"varint,17,opt,name=idle,proto3" json:"idle,omitempty"`
 	// The node that has revoked the lease. It also sets released, which older versions understand.
 	RevokedBy string `protobuf:"bytes,18,opt,name=revoked_by,json=revokedBy,proto3" json:"revoked_by,omitempty"`
-	// A lease of this process was revoked because its port refused connections. If the process
-	// writes a lease again, the refusal was misleading, and later ones are ignored.
+	// A lease of this process was revoked because its port refused connections. If the process writes
+	// a lease again, the refusal was misleading, and later refusals are ignored.
 	PortRefused   bool `protobuf:"varint,19,opt,name=port_refused,json=portRefused,proto3" json:"port_refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -467,16 +467,15 @@ func (x *Lease) GetPortRefused() bool {
 // Owners is the record "owners": which node has which shard.
 type Owners struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Unlike in any other write, so that two bodies are never equal.
+	// Unique to each write, so that two bodies are never equal.
 	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
 	// All nodes that the rows name.
 	Nodes []*Owner `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// For each shard its owner, and who gets it next: the position in nodes counted
-	// from 1, 0 for nobody.
+	// The current and the next owner of each shard, as 1-based indexes into nodes; 0 means none.
 	Owner []uint32 `protobuf:"varint,3,rep,packed,name=owner,proto3" json:"owner,omitempty"`
 	Next  []uint32 `protobuf:"varint,4,rep,packed,name=next,proto3" json:"next,omitempty"`
-	// The shards that their owners have received because they had room for the work.
-	// The node that the hash proposes does not request them.
+	// The shards that their owners received because they had free capacity. The node that the hash
+	// proposes does not request them.
 	Lent          []uint32 `protobuf:"varint,5,rep,packed,name=lent,proto3" json:"lent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -583,37 +582,37 @@ type Transfer struct {
 	// The last requests that opened the source, oldest first.
 	History      []*Attempt             `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
 	Acknowledged *timestamppb.Timestamp `protobuf:"bytes,31,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// A cancel came while the result was being published.
+	// A cancel command arrived while the result was being published.
 	CancelWanted bool `protobuf:"varint,32,opt,name=cancel_wanted,json=cancelWanted,proto3" json:"cancel_wanted,omitempty"`
-	// When it fails unless somebody attends to it.
+	// When the transfer fails unless a user intervenes.
 	AttentionDeadline *timestamppb.Timestamp `protobuf:"bytes,33,opt,name=attention_deadline,json=attentionDeadline,proto3" json:"attention_deadline,omitempty"`
-	// How often in a row the resolver did not help.
+	// The number of consecutive resolver calls that did not help.
 	Resolves int32 `protobuf:"varint,34,opt,name=resolves,proto3" json:"resolves,omitempty"`
-	// Its completion group counts it.
+	// The completion group has confirmed the transfer as a member.
 	Joined bool `protobuf:"varint,35,opt,name=joined,proto3" json:"joined,omitempty"`
-	// It is being deleted.
+	// The transfer is being deleted.
 	Purging bool `protobuf:"varint,36,opt,name=purging,proto3" json:"purging,omitempty"`
-	// How often in a row the network was found missing.
+	// The number of consecutive attempts that found no network.
 	Outages int32 `protobuf:"varint,37,opt,name=outages,proto3" json:"outages,omitempty"`
-	// Its notifications about the end have become tasks.
+	// The tasks for the notifications about the end have been created.
 	Told bool `protobuf:"varint,38,opt,name=told,proto3" json:"told,omitempty"`
-	// How often in a row the server of an upload had forgotten its session.
+	// The number of consecutive upload sessions that the server has lost.
 	SessionsLost int32 `protobuf:"varint,39,opt,name=sessions_lost,json=sessionsLost,proto3" json:"sessions_lost,omitempty"`
-	// The body of the server's answer to an upload is in Secret; this is its
-	// length, absent when unknown.
+	// The length of the body of the server's response to an upload; absent when unknown. The body
+	// itself is in Secret.
 	AnswerSize     *int64 `protobuf:"varint,40,opt,name=answer_size,json=answerSize,proto3,oneof" json:"answer_size,omitempty"`
 	MaybeDuplicate bool   `protobuf:"varint,41,opt,name=maybe_duplicate,json=maybeDuplicate,proto3" json:"maybe_duplicate,omitempty"`
-	// What the transfer does without at its sources.
+	// The features that the transfer avoids at its sources.
 	Fallbacks []*Fallback `protobuf:"bytes,42,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
-	// Since when it waits for a slot, and when it first had one.
+	// When the transfer began to wait for a slot, and when it first got one.
 	Queued  *timestamppb.Timestamp `protobuf:"bytes,43,opt,name=queued,proto3" json:"queued,omitempty"`
 	Started *timestamppb.Timestamp `protobuf:"bytes,44,opt,name=started,proto3" json:"started,omitempty"`
 	// Why a paused transfer must wait, and until when.
 	WaitReason string                 `protobuf:"bytes,45,opt,name=wait_reason,json=waitReason,proto3" json:"wait_reason,omitempty"`
 	WaitUntil  *timestamppb.Timestamp `protobuf:"bytes,46,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"`
-	// The last span of work on it; absent where nothing is traced.
+	// The last span of work on the transfer; absent if tracing is off.
 	Span *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
-	// Repeats Outgoing.in_place, which is sealed, because it decides the format.
+	// A copy of the sealed Outgoing.in_place, because the format of the record depends on it.
 	InPlace bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
 	// The URL under which a copy between two servers may have spooled its source.
 	Spool string `protobuf:"bytes,70,opt,name=spool,proto3" json:"spool,omitempty"`
@@ -1003,12 +1002,12 @@ func (x *Transfer) GetSuspicion() *Suspicion {
 	return nil
 }
 
-// Suspicion is the evidence that a transfer ends the nodes that run it.
+// Suspicion is the evidence that a transfer crashes the nodes that run it.
 type Suspicion struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many owners in a row died while the transfer made no progress.
 	Deaths int32 `protobuf:"varint,1,opt,name=deaths,proto3" json:"deaths,omitempty"`
-	// The largest number of bytes that had been moved at a death.
+	// The largest number of bytes that had been moved when an owner died.
 	Bytes int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	// The transfer is running, and no other suspect is running on its node.
 	OnTrial       bool `protobuf:"varint,3,opt,name=on_trial,json=onTrial,proto3" json:"on_trial,omitempty"`
@@ -1067,14 +1066,15 @@ func (x *Suspicion) GetOnTrial() bool {
 	return false
 }
 
-// Span is one of OpenTelemetry.
+// Span is an OpenTelemetry span.
 type Span struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As in a header traceparent.
+	// In the format of the traceparent header.
 	Traceparent string `protobuf:"bytes,1,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
-	// The one before it.
+	// The previous span.
 	Previous string `protobuf:"bytes,2,opt,name=previous,proto3" json:"previous,omitempty"`
-	// Absent when it has ended. Otherwise the next owner ends it, unless it was released.
+	// Absent if the span has ended. Otherwise the next owner ends the span, unless the record was
+	// released.
 	Start         *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1207,7 +1207,7 @@ type Attempt struct {
 	Offset int64                  `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	Error  *Error                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	Node   string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`
-	// It had no range.
+	// The request had no range.
 	Whole         bool `protobuf:"varint,7,opt,name=whole,proto3" json:"whole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1292,7 +1292,7 @@ func (x *Attempt) GetWhole() bool {
 	return false
 }
 
-// Spec is the open part of what the user asked for.
+// Spec is the unencrypted part of the user's request.
 type Spec struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Direction   string                 `protobuf:"bytes,1,opt,name=direction,proto3" json:"direction,omitempty"`
@@ -1319,18 +1319,19 @@ type Spec struct {
 	Group           string `protobuf:"bytes,17,opt,name=group,proto3" json:"group,omitempty"`
 	CompletionGroup string `protobuf:"bytes,18,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	AttentionTtlMs  int64  `protobuf:"varint,19,opt,name=attention_ttl_ms,json=attentionTtlMs,proto3" json:"attention_ttl_ms,omitempty"`
-	// Where the request's body lies, and what it must be.
+	// The location of the request body, and the version that it must have.
 	BodySource    string          `protobuf:"bytes,20,opt,name=body_source,json=bodySource,proto3" json:"body_source,omitempty"`
 	BodyPin       *Pin            `protobuf:"bytes,21,opt,name=body_pin,json=bodyPin,proto3" json:"body_pin,omitempty"`
 	Notifications []*Notification `protobuf:"bytes,22,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	// Of an upload, whose destination is secret.
+	// The displayed destination of an upload, whose full destination is secret.
 	ShownDestination string `protobuf:"bytes,23,opt,name=shown_destination,json=shownDestination,proto3" json:"shown_destination,omitempty"`
 	RemoteTime       bool   `protobuf:"varint,24,opt,name=remote_time,json=remoteTime,proto3" json:"remote_time,omitempty"`
-	// Declared in another algorithm than SHA-256: "sha512:" and hex digits.
+	// A declared checksum in an algorithm other than SHA-256, such as "sha512:" followed by hex
+	// digits.
 	DeclaredChecksum string `protobuf:"bytes,25,opt,name=declared_checksum,json=declaredChecksum,proto3" json:"declared_checksum,omitempty"`
-	// Where another program has left the first bytes.
+	// The location of the first bytes, which another program has downloaded.
 	ContinueFrom string `protobuf:"bytes,26,opt,name=continue_from,json=continueFrom,proto3" json:"continue_from,omitempty"`
-	// The server of places in S3: a URL whose query holds region and addressing.
+	// The server of S3 locations, as a URL whose query has the region and the addressing style.
 	Site         string                 `protobuf:"bytes,27,opt,name=site,proto3" json:"site,omitempty"`
 	RandomAccess bool                   `protobuf:"varint,28,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
 	StartTime    *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
@@ -1338,12 +1339,12 @@ type Spec struct {
 	Traceparent string `protobuf:"bytes,30,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	// The name of the caller who created the transfer.
 	CreatedBy string `protobuf:"bytes,80,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
-	// Runs only while a client follows it.
+	// The transfer runs only while a client follows it.
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
-	// Hashes of the settings of the command that created the transfer: of those that concern every
-	// transfer, and of those that select its credentials for S3 and SFTP.
+	// Hashes of the settings of the command that created the transfer. One covers the settings for
+	// all transfers, the other those that select credentials for S3 and SFTP.
 	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
 	IdentitySettings string `protobuf:"bytes,37,opt,name=identity_settings,json=identitySettings,proto3" json:"identity_settings,omitempty"`
 	// The location of the previous version, if that is not the destination.
@@ -1893,7 +1894,7 @@ func (x *Remote) GetUpdated() *timestamppb.Timestamp {
 
 type RemoteSecret struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The server that the secret was given for. The secret is not used at any other.
+	// The server that the secret was given for. The secret is never used with a different server.
 	Recipient       string `protobuf:"bytes,1,opt,name=recipient,proto3" json:"recipient,omitempty"`
 	AccessKeyId     string `protobuf:"bytes,2,opt,name=access_key_id,json=accessKeyId,proto3" json:"access_key_id,omitempty"`
 	SecretAccessKey string `protobuf:"bytes,3,opt,name=secret_access_key,json=secretAccessKey,proto3" json:"secret_access_key,omitempty"`
@@ -1984,7 +1985,7 @@ func (x *RemoteSecret) GetPrivateKey() string {
 	return ""
 }
 
-// Pin is what stored content must be, to be what it was.
+// Pin identifies a version of stored content, so that a change can be detected.
 type Pin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Etag          string                 `protobuf:"bytes,1,opt,name=etag,proto3" json:"etag,omitempty"`
@@ -2121,7 +2122,7 @@ func (x *Notification) GetTtlMs() int64 {
 	return 0
 }
 
-// Secret is the part that may hold credentials.
+// Secret is the part of a transfer that may hold credentials.
 type Secret struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Source         string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
@@ -2130,16 +2131,17 @@ type Secret struct {
 	Body           []byte                 `protobuf:"bytes,4,opt,name=body,proto3" json:"body,omitempty"`
 	ResolverUrl    string                 `protobuf:"bytes,5,opt,name=resolver_url,json=resolverUrl,proto3" json:"resolver_url,omitempty"`
 	ResolverSecret string                 `protobuf:"bytes,6,opt,name=resolver_secret,json=resolverSecret,proto3" json:"resolver_secret,omitempty"`
-	// Of an upload.
+	// The destination of an upload.
 	Destination string    `protobuf:"bytes,7,opt,name=destination,proto3" json:"destination,omitempty"`
 	Outgoing    *Outgoing `protobuf:"bytes,8,opt,name=outgoing,proto3" json:"outgoing,omitempty"`
 	Session     *Session  `protobuf:"bytes,9,opt,name=session,proto3" json:"session,omitempty"`
 	Answer      []byte    `protobuf:"bytes,10,opt,name=answer,proto3" json:"answer,omitempty"`
 	Garbage     []*Upload `protobuf:"bytes,11,rep,name=garbage,proto3" json:"garbage,omitempty"`
 	Network     *Network  `protobuf:"bytes,12,opt,name=network,proto3" json:"network,omitempty"`
-	// Of an object in S3.
+	// The headers of an object in S3.
 	ObjectHeaders []*Header `protobuf:"bytes,13,rep,name=object_headers,json=objectHeaders,proto3" json:"object_headers,omitempty"`
-	// For the source of a copy between two servers; headers and network are for its destination.
+	// The headers for the source of a copy between two servers; headers and network apply to the
+	// destination.
 	SourceHeaders []*Header `protobuf:"bytes,14,rep,name=source_headers,json=sourceHeaders,proto3" json:"source_headers,omitempty"`
 	SourceNetwork *Network  `protobuf:"bytes,15,opt,name=source_network,json=sourceNetwork,proto3" json:"source_network,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2281,7 +2283,7 @@ func (x *Secret) GetSourceNetwork() *Network {
 	return nil
 }
 
-// Network says how the server is reached.
+// Network specifies how the server is reached.
 type Network struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Proxy              string                 `protobuf:"bytes,1,opt,name=proxy,proto3" json:"proxy,omitempty"`
@@ -2430,7 +2432,7 @@ func (x *Network) GetSshConfig() string {
 	return ""
 }
 
-// Outgoing says how an upload is sent.
+// Outgoing specifies how an upload is sent.
 type Outgoing struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Protocol       string                 `protobuf:"bytes,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
@@ -2687,7 +2689,7 @@ func (x *FormPart) GetPin() *Pin {
 	return nil
 }
 
-// Session is what is known of an upload's server.
+// Session is the known state of an upload on its server.
 type Session struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Protocol      string                 `protobuf:"bytes,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
@@ -2989,17 +2991,17 @@ type Generation struct {
 	Token       string  `protobuf:"bytes,12,opt,name=token,proto3" json:"token,omitempty"`
 	Source      int32   `protobuf:"varint,13,opt,name=source,proto3" json:"source,omitempty"`
 	Growing     bool    `protobuf:"varint,14,opt,name=growing,proto3" json:"growing,omitempty"`
-	// The beginnings that are stored of parts that are not whole.
+	// The stored prefixes of incomplete parts.
 	Begun []*Part `protobuf:"bytes,15,rep,name=begun,proto3" json:"begun,omitempty"`
-	// Of the answer, as etag and last_modified are.
+	// The encoding of the response that etag and last_modified come from.
 	Encoding string `protobuf:"bytes,16,opt,name=encoding,proto3" json:"encoding,omitempty"`
-	// Answers with different validators were joined.
+	// Responses with different validators were joined.
 	Mixed bool `protobuf:"varint,17,opt,name=mixed,proto3" json:"mixed,omitempty"`
-	// ALGORITHM:HEX, the digest of the whole content that came with it.
+	// The digest of the whole content that the server sent, as ALGORITHM:HEX.
 	ServerChecksum string `protobuf:"bytes,18,opt,name=server_checksum,json=serverChecksum,proto3" json:"server_checksum,omitempty"`
 	// Some bytes were taken from another transfer.
 	Copied bool `protobuf:"varint,19,opt,name=copied,proto3" json:"copied,omitempty"`
-	// What the redirects led to, "." without a redirect; empty if unknown.
+	// The resource that redirects led to; "." if there was no redirect, empty if unknown.
 	Resource string `protobuf:"bytes,20,opt,name=resource,proto3" json:"resource,omitempty"`
 	// The entity tag of the published result in its store.
 	Stored string `protobuf:"bytes,21,opt,name=stored,proto3" json:"stored,omitempty"`
@@ -3502,17 +3504,16 @@ type CompletionGroup struct {
 	Policy   string                 `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
 	Quorum   int32                  `protobuf:"varint,5,opt,name=quorum,proto3" json:"quorum,omitempty"`
 	Deadline *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=deadline,proto3" json:"deadline,omitempty"`
-	// When it is enabled by itself.
+	// When the group is enabled automatically.
 	AutoEnable    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=auto_enable,json=autoEnable,proto3" json:"auto_enable,omitempty"`
 	StartOnEnable bool                   `protobuf:"varint,8,opt,name=start_on_enable,json=startOnEnable,proto3" json:"start_on_enable,omitempty"`
 	Labels        map[string]string      `protobuf:"bytes,9,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Parent        string                 `protobuf:"bytes,10,opt,name=parent,proto3" json:"parent,omitempty"`
-	// Members of parent that are still to be retried as members of this one.
+	// Members of parent that are still to be retried as members of this group.
 	Adopting      []string        `protobuf:"bytes,11,rep,name=adopting,proto3" json:"adopting,omitempty"`
 	Notifications []*Notification `protobuf:"bytes,12,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	// All members but those in adopting and member_pages, if sealed_members is set. If
-	// not, an older version has written the record, and each member has a marker under
-	// members/<id>/.
+	// If sealed_members is set, all members except those in adopting and member_pages. Otherwise an
+	// older version wrote the record, and each member has a marker under members/<id>/.
 	Members       []string               `protobuf:"bytes,13,rep,name=members,proto3" json:"members,omitempty"`
 	SealedMembers bool                   `protobuf:"varint,14,opt,name=sealed_members,json=sealedMembers,proto3" json:"sealed_members,omitempty"`
 	Completed     int32                  `protobuf:"varint,15,opt,name=completed,proto3" json:"completed,omitempty"`
@@ -3525,14 +3526,14 @@ type CompletionGroup struct {
 	Enabled       *timestamppb.Timestamp `protobuf:"bytes,22,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	Finished      *timestamppb.Timestamp `protobuf:"bytes,23,opt,name=finished,proto3" json:"finished,omitempty"`
 	Error         *Error                 `protobuf:"bytes,24,opt,name=error,proto3" json:"error,omitempty"`
-	// Members that did not complete, known when it has fired: places in members,
-	// since their ids twice might be more than a record can hold.
+	// The members that did not complete, set when the group fires. They are stored as indexes into
+	// members, because a second copy of their ids might not fit in a record.
 	Unsuccessful      []uint32 `protobuf:"varint,25,rep,packed,name=unsuccessful,proto3" json:"unsuccessful,omitempty"`
 	AutoEnableAfterMs int64    `protobuf:"varint,26,opt,name=auto_enable_after_ms,json=autoEnableAfterMs,proto3" json:"auto_enable_after_ms,omitempty"`
-	// Unlike that of any other group that has had this id; the ids of its tasks
-	// follow from both. Groups made before there was this field have none.
+	// Distinguishes the group from all others that have had this id. The ids of its tasks are derived
+	// from id and run. Empty in groups that predate this field.
 	Run string `protobuf:"bytes,27,opt,name=run,proto3" json:"run,omitempty"`
-	// Under members/<id>/, while the group is open: records that name a member a line.
+	// The records under members/<id>/ that list members, one per line, while the group is open.
 	MemberPages   []string `protobuf:"bytes,28,rep,name=member_pages,json=memberPages,proto3" json:"member_pages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3764,14 +3765,14 @@ func (x *CompletionGroup) GetMemberPages() []string {
 	return nil
 }
 
-// TaskSpec is what a task does. It may hold credentials.
+// TaskSpec describes the action of a task. It may hold credentials.
 type TaskSpec struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Kind    string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Url     string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
 	Secret  string                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"`
 	Command string                 `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
-	// What each new transfer is like, with variables.
+	// The template for each new transfer, with variables.
 	Template       *Spec   `protobuf:"bytes,5,opt,name=template,proto3" json:"template,omitempty"`
 	TemplateSecret *Secret `protobuf:"bytes,10,opt,name=template_secret,json=templateSecret,proto3" json:"template_secret,omitempty"`
 	// The text of a notification, and the channel that it goes to.
@@ -3945,7 +3946,7 @@ type Task struct {
 	CompletionGroup string `protobuf:"bytes,6,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	Transfer        string `protobuf:"bytes,7,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	Attempts        int32  `protobuf:"varint,8,opt,name=attempts,proto3" json:"attempts,omitempty"`
-	// Attempts of the current plan: redelivery begins another.
+	// The attempts of the current plan. A redelivery starts a new plan.
 	Planned   int32                  `protobuf:"varint,9,opt,name=planned,proto3" json:"planned,omitempty"`
 	History   []*TaskAttempt         `protobuf:"bytes,10,rep,name=history,proto3" json:"history,omitempty"`
 	NotBefore *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
@@ -3954,7 +3955,7 @@ type Task struct {
 	Error     *Error                 `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`
 	Submitted []string               `protobuf:"bytes,15,rep,name=submitted,proto3" json:"submitted,omitempty"`
 	Updated   *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=updated,proto3" json:"updated,omitempty"`
-	// When nobody is interested any more.
+	// When the task is no longer of interest.
 	Expires       *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=expires,proto3" json:"expires,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4210,8 +4211,8 @@ type Group struct {
 	StrictOrder bool                   `protobuf:"varint,4,opt,name=strict_order,json=strictOrder,proto3" json:"strict_order,omitempty"`
 	Paused      bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	Labels      map[string]string      `protobuf:"bytes,6,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Places of members that were moved, in nanoseconds since 1970: as if they had
-	// been created then.
+	// The positions of moved members, in nanoseconds since 1970. A member is ordered as if it had
+	// been created at that time.
 	Places        map[string]int64       `protobuf:"bytes,7,rep,name=places,proto3" json:"places,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Created       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=created,proto3" json:"created,omitempty"`
 	Updated       *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=updated,proto3" json:"updated,omitempty"`
@@ -4320,14 +4321,14 @@ func (x *Group) GetTimetable() string {
 	return ""
 }
 
-// Link is the record "links/<name>": what nodes know together about a network link.
+// Link is the record "links/<name>": the state of a network link that all nodes share.
 type Link struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Unlike in any other write, so that two bodies are never equal.
+	// Unique to each write, so that two bodies are never equal.
 	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
-	// How much of its budget nodes have used, or taken to use it.
+	// How much of the budget nodes have used or reserved.
 	Usage []*LinkUsage `protobuf:"bytes,2,rep,name=usage,proto3" json:"usage,omitempty"`
-	// When somebody has opened it, the last first.
+	// The periods for which users opened the link, newest first.
 	Openings      []*LinkOpening `protobuf:"bytes,3,rep,name=openings,proto3" json:"openings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4441,7 +4442,7 @@ type LinkOpening struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	Until *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
-	// Who asked for it.
+	// Who requested the opening.
 	By            string `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4501,9 +4502,9 @@ func (x *LinkOpening) GetBy() string {
 // WarmSet is the record "warm/<name>".
 type WarmSet struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Unlike in any other write, so that two bodies are never equal.
+	// Unique to each write, so that two bodies are never equal.
 	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
-	// A sealed WarmState: URLs of lists may be signed.
+	// A WarmState, sealed because the URLs of lists may be signed.
 	Sealed        []byte `protobuf:"bytes,2,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4555,12 +4556,12 @@ func (x *WarmSet) GetSealed() []byte {
 
 type WarmState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What each download is like; its source is where the list is.
+	// The template for each download; its source is the location of the list.
 	Download       *Spec   `protobuf:"bytes,1,opt,name=download,proto3" json:"download,omitempty"`
 	DownloadSecret *Secret `protobuf:"bytes,2,opt,name=download_secret,json=downloadSecret,proto3" json:"download_secret,omitempty"`
-	// The list itself, if nobody reads it elsewhere.
+	// The list itself, if it is not read from a source.
 	List []byte `protobuf:"bytes,3,opt,name=list,proto3" json:"list,omitempty"`
-	// What the completion groups of its runs are like.
+	// The template for the completion groups of the runs.
 	Group        *CompletionGroup       `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"`
 	Task         *TaskSpec              `protobuf:"bytes,5,opt,name=task,proto3" json:"task,omitempty"`
 	EveryMs      int64                  `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
@@ -4838,7 +4839,7 @@ type WarmItem struct {
 	Outcome  string                 `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Error    *Error                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	Transfer string                 `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	// The newest last.
+	// Oldest first.
 	Versions      []*WarmVersion `protobuf:"bytes,6,rep,name=versions,proto3" json:"versions,omitempty"`
 	Checksum      string         `protobuf:"bytes,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4940,7 +4941,7 @@ type WarmVersion struct {
 	// The CRC-64/NVME of the content; absent when unknown.
 	Crc64   *uint64 `protobuf:"fixed64,11,opt,name=crc64,proto3,oneof" json:"crc64,omitempty"`
 	Warning *Error  `protobuf:"bytes,12,opt,name=warning,proto3" json:"warning,omitempty"`
-	// Identifies the URL in the list, apart from a signature.
+	// Identifies the URL in the list, ignoring any signature.
 	Requested     string `protobuf:"bytes,13,opt,name=requested,proto3" json:"requested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

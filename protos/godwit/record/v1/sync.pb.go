@@ -169,19 +169,19 @@ func (x *Sync) GetNode() string {
 	return ""
 }
 
-// SyncWork is what the owner of a sync has begun, and the next owner continues.
+// SyncWork is the work that the owner of a sync has started and that the next owner resumes.
 type SyncWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batches whose results are not in "done" yet, in order. A batch is named here before it is created.
 	Open []*SyncBatch `protobuf:"bytes,1,rep,name=open,proto3" json:"open,omitempty"`
 	// The ids of batches that must be deleted.
 	Spent []string `protobuf:"bytes,2,rep,name=spent,proto3" json:"spent,omitempty"`
-	// The first pages of the run as the current step leaves them.
+	// The first pages of the run, after the current step has processed them.
 	Done []*PageRef `protobuf:"bytes,3,rep,name=done,proto3" json:"done,omitempty"`
 	// The status with which the run ends when its batches have stopped.
 	Ending       string `protobuf:"bytes,4,opt,name=ending,proto3" json:"ending,omitempty"`
 	QueuedDryRun bool   `protobuf:"varint,5,opt,name=queued_dry_run,json=queuedDryRun,proto3" json:"queued_dry_run,omitempty"`
-	// The tasks of the newest run may not exist yet, and pages that no table names may exist.
+	// The tasks of the newest run may not exist yet, and unreferenced pages may exist.
 	Announce bool `protobuf:"varint,6,opt,name=announce,proto3" json:"announce,omitempty"`
 	// The source at the revision that the run has pinned; empty if it has no revisions.
 	Source string `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`
@@ -520,7 +520,7 @@ func (x *SyncRun) GetIndexLost() bool {
 	return false
 }
 
-// Paths are bytes, because a listed name need not be UTF-8.
+// SyncCursor stores paths as bytes, because a listed name need not be UTF-8.
 type SyncCursor struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	After            []byte                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`

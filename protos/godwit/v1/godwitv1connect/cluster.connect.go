@@ -57,24 +57,23 @@ const (
 
 // ClusterServiceClient is a client for the godwit.v1.ClusterService service.
 type ClusterServiceClient interface {
-	// Ordered by name, members that died lately included.
+	// Lists the members by name, including members that died recently.
 	ListNodes(context.Context, *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error)
 	GetNode(context.Context, *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error)
-	// Makes a node give away all that it has, and answers when it has nothing
-	// left, which may take minutes. A caller that goes away ends only its own
-	// wait: the drain goes on, and the same call waits for it again.
+	// Makes a node hand all its work to other nodes, and responds when the node has none left, which
+	// may take minutes. The drain continues if the caller disconnects; repeating the call waits for
+	// the same drain.
 	DrainNode(context.Context, *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error)
-	// Gives a node nothing new, and what it has to others. Where there are none, it goes on
-	// with what it has begun, and all else is paused.
+	// Stops a node from receiving new work, and moves its work to other nodes. If no other node can
+	// take the work, the node finishes its running transfers and pauses the rest.
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
-	// Takes back a cordon and a drain.
+	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
-	// The network links that the configuration of the node that answers names, in order
-	// of their names.
+	// Lists the network links in the configuration of the responding node, ordered by name.
 	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
-	// Lets all transfers use a link for some time, whatever its timetable and their cost
-	// policies say. Its rate and budget hold. A name that the configuration does not have is
-	// link.not_found.
+	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
+	// policies. The rate and the budget of the link still apply. A name that is not in the
+	// configuration fails with link.not_found.
 	OpenLink(context.Context, *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error)
 }
 
@@ -185,24 +184,23 @@ func (c *clusterServiceClient) OpenLink(ctx context.Context, req *connect.Reques
 
 // ClusterServiceHandler is an implementation of the godwit.v1.ClusterService service.
 type ClusterServiceHandler interface {
-	// Ordered by name, members that died lately included.
+	// Lists the members by name, including members that died recently.
 	ListNodes(context.Context, *connect.Request[v1.ListNodesRequest]) (*connect.Response[v1.ListNodesResponse], error)
 	GetNode(context.Context, *connect.Request[v1.GetNodeRequest]) (*connect.Response[v1.Node], error)
-	// Makes a node give away all that it has, and answers when it has nothing
-	// left, which may take minutes. A caller that goes away ends only its own
-	// wait: the drain goes on, and the same call waits for it again.
+	// Makes a node hand all its work to other nodes, and responds when the node has none left, which
+	// may take minutes. The drain continues if the caller disconnects; repeating the call waits for
+	// the same drain.
 	DrainNode(context.Context, *connect.Request[v1.DrainNodeRequest]) (*connect.Response[v1.Node], error)
-	// Gives a node nothing new, and what it has to others. Where there are none, it goes on
-	// with what it has begun, and all else is paused.
+	// Stops a node from receiving new work, and moves its work to other nodes. If no other node can
+	// take the work, the node finishes its running transfers and pauses the rest.
 	CordonNode(context.Context, *connect.Request[v1.CordonNodeRequest]) (*connect.Response[v1.Node], error)
-	// Takes back a cordon and a drain.
+	// Undoes CordonNode and DrainNode.
 	UncordonNode(context.Context, *connect.Request[v1.UncordonNodeRequest]) (*connect.Response[v1.Node], error)
-	// The network links that the configuration of the node that answers names, in order
-	// of their names.
+	// Lists the network links in the configuration of the responding node, ordered by name.
 	ListLinks(context.Context, *connect.Request[v1.ListLinksRequest]) (*connect.Response[v1.ListLinksResponse], error)
-	// Lets all transfers use a link for some time, whatever its timetable and their cost
-	// policies say. Its rate and budget hold. A name that the configuration does not have is
-	// link.not_found.
+	// Lets all transfers use a link for some time, regardless of the link's schedule and their cost
+	// policies. The rate and the budget of the link still apply. A name that is not in the
+	// configuration fails with link.not_found.
 	OpenLink(context.Context, *connect.Request[v1.OpenLinkRequest]) (*connect.Response[v1.Link], error)
 }
 

@@ -58,19 +58,19 @@ const (
 
 // CompletionServiceClient is a client for the godwit.v1.CompletionService service.
 type CompletionServiceClient interface {
-	// Idempotent by id: the same settings answer with the group as it is, others
-	// with id.conflict.
+	// Creates a completion group. Idempotent by id: the same settings return the existing group, and
+	// different settings fail with id.conflict.
 	CreateCompletionGroup(context.Context, *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	GetCompletionGroup(context.Context, *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	ListCompletionGroups(context.Context, *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error)
-	// Adds transfers that exist; refused with completion.enabled afterwards.
+	// Adds existing transfers to a group. Fails with completion.enabled once the group is enabled.
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Ends adding and lets the group fire; of one that is enabled, does nothing.
+	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Makes a group of the failed members of one that has ended, with the same
-	// task, retries them and enables it. Answers with the new group.
+	// Creates a group with the failed members and the task of an ended group, retries the members,
+	// and enables the new group. Returns the new group.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Refused with state.conflict while it has members and has not ended.
+	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 
@@ -180,19 +180,19 @@ func (c *completionServiceClient) DeleteCompletionGroup(ctx context.Context, req
 
 // CompletionServiceHandler is an implementation of the godwit.v1.CompletionService service.
 type CompletionServiceHandler interface {
-	// Idempotent by id: the same settings answer with the group as it is, others
-	// with id.conflict.
+	// Creates a completion group. Idempotent by id: the same settings return the existing group, and
+	// different settings fail with id.conflict.
 	CreateCompletionGroup(context.Context, *connect.Request[v1.CreateCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	GetCompletionGroup(context.Context, *connect.Request[v1.GetCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	ListCompletionGroups(context.Context, *connect.Request[v1.ListCompletionGroupsRequest]) (*connect.Response[v1.ListCompletionGroupsResponse], error)
-	// Adds transfers that exist; refused with completion.enabled afterwards.
+	// Adds existing transfers to a group. Fails with completion.enabled once the group is enabled.
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Ends adding and lets the group fire; of one that is enabled, does nothing.
+	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Makes a group of the failed members of one that has ended, with the same
-	// task, retries them and enables it. Answers with the new group.
+	// Creates a group with the failed members and the task of an ended group, retries the members,
+	// and enables the new group. Returns the new group.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Refused with state.conflict while it has members and has not ended.
+	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
 }
 

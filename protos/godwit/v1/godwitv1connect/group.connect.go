@@ -58,16 +58,16 @@ const (
 
 // GroupServiceClient is a client for the godwit.v1.GroupService service.
 type GroupServiceClient interface {
-	// Idempotent by name: the same settings answer with the group as it is, others
-	// with id.conflict.
+	// Creates a group. Idempotent by name: the same settings return the existing group, and different
+	// settings fail with id.conflict.
 	CreateGroup(context.Context, *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error)
 	GetGroup(context.Context, *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error)
 	ListGroups(context.Context, *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error)
-	// Changes what is present.
+	// Changes the fields that are set in the request.
 	UpdateGroup(context.Context, *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error)
-	// Refused with state.conflict while a member has not ended.
+	// Fails with state.conflict if a member has not ended.
 	DeleteGroup(context.Context, *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error)
-	// Lets no member run; those that run stop and keep their bytes.
+	// Keeps all members from running. Running members stop and keep their bytes.
 	PauseGroup(context.Context, *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error)
 	ResumeGroup(context.Context, *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error)
 	// Changes the order of the members.
@@ -192,16 +192,16 @@ func (c *groupServiceClient) MoveTransfer(ctx context.Context, req *connect.Requ
 
 // GroupServiceHandler is an implementation of the godwit.v1.GroupService service.
 type GroupServiceHandler interface {
-	// Idempotent by name: the same settings answer with the group as it is, others
-	// with id.conflict.
+	// Creates a group. Idempotent by name: the same settings return the existing group, and different
+	// settings fail with id.conflict.
 	CreateGroup(context.Context, *connect.Request[v1.CreateGroupRequest]) (*connect.Response[v1.Group], error)
 	GetGroup(context.Context, *connect.Request[v1.GetGroupRequest]) (*connect.Response[v1.Group], error)
 	ListGroups(context.Context, *connect.Request[v1.ListGroupsRequest]) (*connect.Response[v1.ListGroupsResponse], error)
-	// Changes what is present.
+	// Changes the fields that are set in the request.
 	UpdateGroup(context.Context, *connect.Request[v1.UpdateGroupRequest]) (*connect.Response[v1.Group], error)
-	// Refused with state.conflict while a member has not ended.
+	// Fails with state.conflict if a member has not ended.
 	DeleteGroup(context.Context, *connect.Request[v1.DeleteGroupRequest]) (*connect.Response[v1.DeleteGroupResponse], error)
-	// Lets no member run; those that run stop and keep their bytes.
+	// Keeps all members from running. Running members stop and keep their bytes.
 	PauseGroup(context.Context, *connect.Request[v1.PauseGroupRequest]) (*connect.Response[v1.Group], error)
 	ResumeGroup(context.Context, *connect.Request[v1.ResumeGroupRequest]) (*connect.Response[v1.Group], error)
 	// Changes the order of the members.

@@ -56,8 +56,8 @@ type RemoteServiceClient interface {
 	CreateRemote(context.Context, *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error)
 	GetRemote(context.Context, *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error)
 	ListRemotes(context.Context, *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error)
-	// A new secret reaches running transfers on all nodes. A change of the server, the host key
-	// or the CA certificates needs the secret again.
+	// A new secret reaches running transfers on all nodes. A request that changes the server, the
+	// host key or the CA certificates must include the secret again.
 	UpdateRemote(context.Context, *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error)
 	// Fails with remote.in_use while unfinished transfers use the remote, unless force is set.
 	DeleteRemote(context.Context, *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error)
@@ -152,8 +152,8 @@ type RemoteServiceHandler interface {
 	CreateRemote(context.Context, *connect.Request[v1.CreateRemoteRequest]) (*connect.Response[v1.Remote], error)
 	GetRemote(context.Context, *connect.Request[v1.GetRemoteRequest]) (*connect.Response[v1.Remote], error)
 	ListRemotes(context.Context, *connect.Request[v1.ListRemotesRequest]) (*connect.Response[v1.ListRemotesResponse], error)
-	// A new secret reaches running transfers on all nodes. A change of the server, the host key
-	// or the CA certificates needs the secret again.
+	// A new secret reaches running transfers on all nodes. A request that changes the server, the
+	// host key or the CA certificates must include the secret again.
 	UpdateRemote(context.Context, *connect.Request[v1.UpdateRemoteRequest]) (*connect.Response[v1.Remote], error)
 	// Fails with remote.in_use while unfinished transfers use the remote, unless force is set.
 	DeleteRemote(context.Context, *connect.Request[v1.DeleteRemoteRequest]) (*connect.Response[v1.DeleteRemoteResponse], error)

@@ -65,8 +65,9 @@ const (
 
 // SyncServiceClient is a client for the godwit.v1.SyncService service.
 type SyncServiceClient interface {
-	// Creates a sync. Idempotent by name: a sync with the same settings is returned as it is, and
-	// other settings are id.conflict. A webhook without a secret gets one, which is in the response.
+	// Creates a sync. Idempotent by name: the same settings return the existing sync, and different
+	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
+	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
 	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
 	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
@@ -80,7 +81,7 @@ type SyncServiceClient interface {
 	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Removes a sync with its index and report. The files at the destination stay.
 	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
-	// Says what a sync is doing or waiting for.
+	// Reports what a sync is doing or waiting for.
 	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
 	// Streams the sync as it changes, until the run has ended.
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest]) (*connect.ServerStreamForClient[v1.Sync], error)
@@ -271,8 +272,9 @@ func (c *syncServiceClient) VerifySync(ctx context.Context, req *connect.Request
 
 // SyncServiceHandler is an implementation of the godwit.v1.SyncService service.
 type SyncServiceHandler interface {
-	// Creates a sync. Idempotent by name: a sync with the same settings is returned as it is, and
-	// other settings are id.conflict. A webhook without a secret gets one, which is in the response.
+	// Creates a sync. Idempotent by name: the same settings return the existing sync, and different
+	// settings fail with id.conflict. If the webhook has no secret, the response contains a generated
+	// secret.
 	CreateSync(context.Context, *connect.Request[v1.CreateSyncRequest]) (*connect.Response[v1.Sync], error)
 	GetSync(context.Context, *connect.Request[v1.GetSyncRequest]) (*connect.Response[v1.Sync], error)
 	ListSyncs(context.Context, *connect.Request[v1.ListSyncsRequest]) (*connect.Response[v1.ListSyncsResponse], error)
@@ -286,7 +288,7 @@ type SyncServiceHandler interface {
 	ApproveSync(context.Context, *connect.Request[v1.ApproveSyncRequest]) (*connect.Response[v1.Sync], error)
 	// Removes a sync with its index and report. The files at the destination stay.
 	DeleteSync(context.Context, *connect.Request[v1.DeleteSyncRequest]) (*connect.Response[v1.DeleteSyncResponse], error)
-	// Says what a sync is doing or waiting for.
+	// Reports what a sync is doing or waiting for.
 	ExplainSync(context.Context, *connect.Request[v1.ExplainSyncRequest]) (*connect.Response[v1.ExplainSyncResponse], error)
 	// Streams the sync as it changes, until the run has ended.
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest], *connect.ServerStream[v1.Sync]) error

@@ -52,16 +52,15 @@ const (
 type TaskServiceClient interface {
 	GetTask(context.Context, *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error)
 	ListTasks(context.Context, *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error)
-	// Delivers a task that was given up, or has succeeded, once more, under the
-	// same id.
+	// Delivers an abandoned or successful task again, under the same id.
 	RedeliverTask(context.Context, *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error)
-	// Changes the webhook that a task calls, and begins anew with its attempts, the
-	// first of them now.
+	// Changes the webhook that a task calls, and restarts its attempts. The first attempt is made
+	// immediately.
 	UpdateTask(context.Context, *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error)
-	// Gives a task up: it is DEAD_LETTER, with the error task.canceled. One that has
-	// ended stays as it is.
+	// Abandons a task, which becomes DEAD_LETTER with the error task.canceled. Has no effect on a
+	// task that has ended.
 	CancelTask(context.Context, *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error)
-	// Refused with state.conflict while the task has not ended.
+	// Fails with state.conflict if the task has not ended.
 	DeleteTask(context.Context, *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error)
 }
 
@@ -161,16 +160,15 @@ func (c *taskServiceClient) DeleteTask(ctx context.Context, req *connect.Request
 type TaskServiceHandler interface {
 	GetTask(context.Context, *connect.Request[v1.GetTaskRequest]) (*connect.Response[v1.Task], error)
 	ListTasks(context.Context, *connect.Request[v1.ListTasksRequest]) (*connect.Response[v1.ListTasksResponse], error)
-	// Delivers a task that was given up, or has succeeded, once more, under the
-	// same id.
+	// Delivers an abandoned or successful task again, under the same id.
 	RedeliverTask(context.Context, *connect.Request[v1.RedeliverTaskRequest]) (*connect.Response[v1.Task], error)
-	// Changes the webhook that a task calls, and begins anew with its attempts, the
-	// first of them now.
+	// Changes the webhook that a task calls, and restarts its attempts. The first attempt is made
+	// immediately.
 	UpdateTask(context.Context, *connect.Request[v1.UpdateTaskRequest]) (*connect.Response[v1.Task], error)
-	// Gives a task up: it is DEAD_LETTER, with the error task.canceled. One that has
-	// ended stays as it is.
+	// Abandons a task, which becomes DEAD_LETTER with the error task.canceled. Has no effect on a
+	// task that has ended.
 	CancelTask(context.Context, *connect.Request[v1.CancelTaskRequest]) (*connect.Response[v1.Task], error)
-	// Refused with state.conflict while the task has not ended.
+	// Fails with state.conflict if the task has not ended.
 	DeleteTask(context.Context, *connect.Request[v1.DeleteTaskRequest]) (*connect.Response[v1.DeleteTaskResponse], error)
 }
 

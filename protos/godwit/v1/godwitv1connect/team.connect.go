@@ -90,7 +90,7 @@ type TeamServiceClient interface {
 	ListTokens(context.Context, *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error)
 	// Removes a token. All nodes refuse it and end its streams within 10 seconds.
 	RevokeToken(context.Context, *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error)
-	// Creates a binding in the namespace of the call, or returns the equal binding that exists.
+	// Creates a binding in the namespace of the call, or returns an existing identical binding.
 	CreateBinding(context.Context, *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error)
 	// Selects bindings as ListTokens selects tokens.
 	ListBindings(context.Context, *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error)
@@ -292,7 +292,7 @@ type TeamServiceHandler interface {
 	ListTokens(context.Context, *connect.Request[v1.ListTokensRequest]) (*connect.Response[v1.ListTokensResponse], error)
 	// Removes a token. All nodes refuse it and end its streams within 10 seconds.
 	RevokeToken(context.Context, *connect.Request[v1.RevokeTokenRequest]) (*connect.Response[v1.RevokeTokenResponse], error)
-	// Creates a binding in the namespace of the call, or returns the equal binding that exists.
+	// Creates a binding in the namespace of the call, or returns an existing identical binding.
 	CreateBinding(context.Context, *connect.Request[v1.CreateBindingRequest]) (*connect.Response[v1.Binding], error)
 	// Selects bindings as ListTokens selects tokens.
 	ListBindings(context.Context, *connect.Request[v1.ListBindingsRequest]) (*connect.Response[v1.ListBindingsResponse], error)

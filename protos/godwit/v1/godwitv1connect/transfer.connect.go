@@ -2,8 +2,8 @@
 //
 // Source: godwit/v1/transfer.proto
 
-// The public API of godwit. JSON names and enum value names are what users
-// see; this surface is only ever added to.
+// The public API of godwit. Users see the JSON names and the names of enum values. The API changes
+// only by additions.
 package godwitv1connect
 
 import (
@@ -102,51 +102,52 @@ const (
 
 // TransferServiceClient is a client for the godwit.v1.TransferService service.
 type TransferServiceClient interface {
-	// Idempotent by transfer.id: the same spec answers with the transfer as it
-	// is, another one with id.conflict. After the retention it answers with a
-	// completed transfer if the result is still there.
+	// Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and
+	// a different spec fails with id.conflict. After the retention period, it returns a completed
+	// transfer if the result still exists.
 	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Does the same for many, each for itself, much faster than one by one.
+	// Creates many transfers, each independently of the others. It is much faster than calling
+	// CreateTransfer for each.
 	CreateTransfers(context.Context, *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error)
 	GetTransfer(context.Context, *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error)
 	ListTransfers(context.Context, *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error)
-	// Costs the same however many transfers there are.
+	// Returns counts and rates. The cost does not depend on the number of transfers.
 	GetSummary(context.Context, *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error)
-	// Changes source, headers, network, priority, cost policy, rate limit or start; absent
-	// fields stay.
+	// Changes source, headers, network, priority, cost policy, rate limit or start time. Absent
+	// fields stay unchanged.
 	UpdateTransfer(context.Context, *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error)
 	StartTransfer(context.Context, *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error)
 	PauseTransfer(context.Context, *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error)
 	ResumeTransfer(context.Context, *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error)
 	CancelTransfer(context.Context, *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Runs a failed transfer again with the bytes it has.
+	// Runs a failed transfer again, keeping its bytes.
 	RetryTransfer(context.Context, *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Says that the end of a transfer was noticed; of one that has not ended,
-	// refused with state.conflict.
+	// Records that the caller has seen the end of a transfer. Fails with state.conflict if the
+	// transfer has not ended.
 	AcknowledgeTransfer(context.Context, *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Does one of these things to many transfers, and answers when it is done. A caller
-	// that goes away ends it; the same call goes on with what is left.
+	// Applies one action to many transfers, and responds when it is done. The work stops if the
+	// caller disconnects; repeating the call processes the remaining transfers.
 	BulkTransfers(context.Context, *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error)
-	// Removes a transfer that has ended, with the bytes that a failed one keeps;
-	// never its result.
+	// Removes an ended transfer, and the partial data of a failed transfer. It never removes the
+	// result.
 	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
-	// Sends each transfer as it is, then again whenever it changes; ends when all
-	// transfers named are terminal. A slow reader gets fewer, never stale ones.
+	// Streams the current state of each transfer, and a new state after each change. Ends when all
+	// named transfers are terminal. A slow reader receives fewer states, but never stale states.
 	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest]) (*connect.ServerStreamForClient[v1.WatchTransfersResponse], error)
-	// Takes the content of an upload that is to be created, and keeps it until the
-	// transfer that names it is deleted.
+	// Receives the content for a later upload, and keeps it until the transfer that names it is
+	// deleted.
 	SpoolSource(context.Context) *connect.ClientStreamForClient[v1.SpoolSourceRequest, v1.SpoolSourceResponse]
-	// Streams the result from an offset; of an upload, the body of the server's
-	// answer.
+	// Streams the result from an offset. For an upload, the result is the body of the server's
+	// response.
 	ReadTransfer(context.Context, *connect.Request[v1.ReadTransferRequest]) (*connect.ServerStreamForClient[v1.ReadTransferResponse], error)
-	// Signs a URL under which the content of a download is read without a token.
+	// Returns a signed URL at which the content of a download can be read without a token.
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
-	// Asks the source of a download for what it is, and makes no transfer.
+	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
-	// Tells whether the destination of a download already holds what its source has now,
+	// Reports whether the destination of a download already holds the current content of the source,
 	// so that nothing needs to be downloaded.
 	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
-	// Says in words why a transfer does not run, or what limits it.
+	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
 }
 
@@ -426,51 +427,52 @@ func (c *transferServiceClient) ExplainTransfer(ctx context.Context, req *connec
 
 // TransferServiceHandler is an implementation of the godwit.v1.TransferService service.
 type TransferServiceHandler interface {
-	// Idempotent by transfer.id: the same spec answers with the transfer as it
-	// is, another one with id.conflict. After the retention it answers with a
-	// completed transfer if the result is still there.
+	// Creates a transfer. Idempotent by transfer.id: the same spec returns the existing transfer, and
+	// a different spec fails with id.conflict. After the retention period, it returns a completed
+	// transfer if the result still exists.
 	CreateTransfer(context.Context, *connect.Request[v1.CreateTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Does the same for many, each for itself, much faster than one by one.
+	// Creates many transfers, each independently of the others. It is much faster than calling
+	// CreateTransfer for each.
 	CreateTransfers(context.Context, *connect.Request[v1.CreateTransfersRequest]) (*connect.Response[v1.CreateTransfersResponse], error)
 	GetTransfer(context.Context, *connect.Request[v1.GetTransferRequest]) (*connect.Response[v1.Transfer], error)
 	ListTransfers(context.Context, *connect.Request[v1.ListTransfersRequest]) (*connect.Response[v1.ListTransfersResponse], error)
-	// Costs the same however many transfers there are.
+	// Returns counts and rates. The cost does not depend on the number of transfers.
 	GetSummary(context.Context, *connect.Request[v1.GetSummaryRequest]) (*connect.Response[v1.Summary], error)
-	// Changes source, headers, network, priority, cost policy, rate limit or start; absent
-	// fields stay.
+	// Changes source, headers, network, priority, cost policy, rate limit or start time. Absent
+	// fields stay unchanged.
 	UpdateTransfer(context.Context, *connect.Request[v1.UpdateTransferRequest]) (*connect.Response[v1.Transfer], error)
 	StartTransfer(context.Context, *connect.Request[v1.StartTransferRequest]) (*connect.Response[v1.Transfer], error)
 	PauseTransfer(context.Context, *connect.Request[v1.PauseTransferRequest]) (*connect.Response[v1.Transfer], error)
 	ResumeTransfer(context.Context, *connect.Request[v1.ResumeTransferRequest]) (*connect.Response[v1.Transfer], error)
 	CancelTransfer(context.Context, *connect.Request[v1.CancelTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Runs a failed transfer again with the bytes it has.
+	// Runs a failed transfer again, keeping its bytes.
 	RetryTransfer(context.Context, *connect.Request[v1.RetryTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Says that the end of a transfer was noticed; of one that has not ended,
-	// refused with state.conflict.
+	// Records that the caller has seen the end of a transfer. Fails with state.conflict if the
+	// transfer has not ended.
 	AcknowledgeTransfer(context.Context, *connect.Request[v1.AcknowledgeTransferRequest]) (*connect.Response[v1.Transfer], error)
-	// Does one of these things to many transfers, and answers when it is done. A caller
-	// that goes away ends it; the same call goes on with what is left.
+	// Applies one action to many transfers, and responds when it is done. The work stops if the
+	// caller disconnects; repeating the call processes the remaining transfers.
 	BulkTransfers(context.Context, *connect.Request[v1.BulkTransfersRequest]) (*connect.Response[v1.BulkTransfersResponse], error)
-	// Removes a transfer that has ended, with the bytes that a failed one keeps;
-	// never its result.
+	// Removes an ended transfer, and the partial data of a failed transfer. It never removes the
+	// result.
 	DeleteTransfer(context.Context, *connect.Request[v1.DeleteTransferRequest]) (*connect.Response[v1.DeleteTransferResponse], error)
-	// Sends each transfer as it is, then again whenever it changes; ends when all
-	// transfers named are terminal. A slow reader gets fewer, never stale ones.
+	// Streams the current state of each transfer, and a new state after each change. Ends when all
+	// named transfers are terminal. A slow reader receives fewer states, but never stale states.
 	WatchTransfers(context.Context, *connect.Request[v1.WatchTransfersRequest], *connect.ServerStream[v1.WatchTransfersResponse]) error
-	// Takes the content of an upload that is to be created, and keeps it until the
-	// transfer that names it is deleted.
+	// Receives the content for a later upload, and keeps it until the transfer that names it is
+	// deleted.
 	SpoolSource(context.Context, *connect.ClientStream[v1.SpoolSourceRequest]) (*connect.Response[v1.SpoolSourceResponse], error)
-	// Streams the result from an offset; of an upload, the body of the server's
-	// answer.
+	// Streams the result from an offset. For an upload, the result is the body of the server's
+	// response.
 	ReadTransfer(context.Context, *connect.Request[v1.ReadTransferRequest], *connect.ServerStream[v1.ReadTransferResponse]) error
-	// Signs a URL under which the content of a download is read without a token.
+	// Returns a signed URL at which the content of a download can be read without a token.
 	LinkContent(context.Context, *connect.Request[v1.LinkContentRequest]) (*connect.Response[v1.LinkContentResponse], error)
-	// Asks the source of a download for what it is, and makes no transfer.
+	// Describes the source of a download without creating a transfer.
 	InspectSource(context.Context, *connect.Request[v1.InspectSourceRequest]) (*connect.Response[v1.InspectSourceResponse], error)
-	// Tells whether the destination of a download already holds what its source has now,
+	// Reports whether the destination of a download already holds the current content of the source,
 	// so that nothing needs to be downloaded.
 	FindResult(context.Context, *connect.Request[v1.FindResultRequest]) (*connect.Response[v1.FindResultResponse], error)
-	// Says in words why a transfer does not run, or what limits it.
+	// Explains why a transfer is not running, or what limits it.
 	ExplainTransfer(context.Context, *connect.Request[v1.ExplainTransferRequest]) (*connect.Response[v1.ExplainTransferResponse], error)
 }
 

@@ -51,14 +51,14 @@ const (
 
 // WarmServiceClient is a client for the godwit.v1.WarmService service.
 type WarmServiceClient interface {
-	// Idempotent by name: with the same settings it answers with the set as it is, with
-	// others with id.conflict.
+	// Creates a warm set. Idempotent by name: the same settings return the existing set, and
+	// different settings fail with id.conflict.
 	CreateWarmSet(context.Context, *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
 	GetWarmSet(context.Context, *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
 	ListWarmSets(context.Context, *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error)
-	// Begins a run now, unless one is under way.
+	// Starts a run, unless one is in progress.
 	RunWarmSet(context.Context, *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	// Forgets a set and cancels what it is downloading. What it has downloaded stays.
+	// Removes a set and cancels its unfinished downloads. Downloaded files are kept.
 	DeleteWarmSet(context.Context, *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error)
 }
 
@@ -144,14 +144,14 @@ func (c *warmServiceClient) DeleteWarmSet(ctx context.Context, req *connect.Requ
 
 // WarmServiceHandler is an implementation of the godwit.v1.WarmService service.
 type WarmServiceHandler interface {
-	// Idempotent by name: with the same settings it answers with the set as it is, with
-	// others with id.conflict.
+	// Creates a warm set. Idempotent by name: the same settings return the existing set, and
+	// different settings fail with id.conflict.
 	CreateWarmSet(context.Context, *connect.Request[v1.CreateWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
 	GetWarmSet(context.Context, *connect.Request[v1.GetWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
 	ListWarmSets(context.Context, *connect.Request[v1.ListWarmSetsRequest]) (*connect.Response[v1.ListWarmSetsResponse], error)
-	// Begins a run now, unless one is under way.
+	// Starts a run, unless one is in progress.
 	RunWarmSet(context.Context, *connect.Request[v1.RunWarmSetRequest]) (*connect.Response[v1.WarmSet], error)
-	// Forgets a set and cancels what it is downloading. What it has downloaded stays.
+	// Removes a set and cancels its unfinished downloads. Downloaded files are kept.
 	DeleteWarmSet(context.Context, *connect.Request[v1.DeleteWarmSetRequest]) (*connect.Response[v1.DeleteWarmSetResponse], error)
 }
 

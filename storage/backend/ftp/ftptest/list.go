@@ -14,7 +14,7 @@ type Listing struct {
 	Send func(argument string) (content, reply string)
 }
 
-// browse carries out a command about folders.
+// browse executes a folder command.
 func (v *visit) browse(command, argument string) {
 	switch command {
 	case "PWD":

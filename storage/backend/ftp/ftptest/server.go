@@ -32,14 +32,14 @@ type Server struct {
 	Listing Listing
 	// Moved counts the bytes of files that were sent.
 	Moved atomic.Int64
-	// NoRest has it not know REST. PasvHost, if not "", is the address that it names for
-	// data connections, with commas. Both are set before it is used.
+	// NoRest makes the server reject REST as unknown. PasvHost, if not "", is the comma-separated
+	// address that the server announces for data connections. Set both before the server is used.
 	NoRest   bool
 	PasvHost string
 	// Stored counts the bytes of files that were received.
 	Stored atomic.Int64
-	// Refuse, if not nil, returns the reply to a command that is not to be carried out, or "". It is
-	// set before the server is used.
+	// Refuse, if not nil, returns the reply with which to refuse a command, or "" to execute the
+	// command. Set it before the server is used.
 	Refuse func(command, argument string) string
 	// Rewrite, if not nil, changes each reply. It is set before the server is used.
 	Rewrite func(reply string) string
@@ -102,7 +102,7 @@ func (s *Server) accept() {
 type visit struct {
 	server *Server
 	text   *textproto.Conn
-	// folder is the current folder, "" for that of the server.
+	// folder is the current folder, or "" for the server's root folder.
 	folder string
 	user   string
 	in     bool
@@ -112,7 +112,7 @@ type visit struct {
 	renamed string
 }
 
-// HangUp is the reply that closes the connection instead.
+// HangUp is a special reply that closes the connection instead of being sent.
 const HangUp = "hang up"
 
 func (v *visit) say(format string, args ...any) {
@@ -255,7 +255,7 @@ func (v *visit) send(name string) {
 	v.say("226 done")
 }
 
-// counted adds up what is written.
+// counted counts the bytes written.
 type counted struct {
 	io.Writer
 	n *atomic.Int64

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// change carries out a command that changes files, and reports whether it is one.
+// change executes a command that changes files, and reports whether the command is of that kind.
 func (v *visit) change(command, argument string) bool {
 	name := v.path(argument)
 	switch command {

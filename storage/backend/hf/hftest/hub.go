@@ -29,7 +29,7 @@ const (
 	Dataset = "Org/data"
 	// Token is the only token that a Hub accepts.
 	Token = "hf_test_token"
-	// LFSSize is the size from which files are in LFS and come from the CDN.
+	// LFSSize is the minimum size of the files that are in LFS and come from the CDN.
 	LFSSize = 1000
 	// pageSize is small, so that most listings have several pages.
 	pageSize = 3
@@ -41,7 +41,7 @@ type Faults struct {
 	Private, Gated bool
 	// Damaged files have a wrong last byte.
 	Damaged bool
-	// NoHashes leaves the hashes out of the responses for files.
+	// NoHashes omits the hashes from the responses for files.
 	NoHashes bool
 	// NoOpenRanges makes the CDN refuse requests without a bounded range.
 	NoOpenRanges bool

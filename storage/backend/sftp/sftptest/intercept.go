@@ -10,9 +10,9 @@ import (
 
 // Request is an SFTP request.
 type Request struct {
-	// Type is its name in lower case, such as "open", "fstat", "fsync" or "posix-rename".
+	// Type is the request's name in lower case, such as "open", "fstat", "fsync" or "posix-rename".
 	Type string
-	// Path is the first path that it names, or that of its handle.
+	// Path is the first path in the request, or the path of its handle.
 	Path string
 	// Offset and Data are those of a write.
 	Offset int64
@@ -33,12 +33,12 @@ const (
 	Unsupported Status = 8
 )
 
-// Interceptor decides about a request, which serve carries out. The client gets the status, or the
-// real response if serve was called and the status is OK. The requests of one session arrive one at a
-// time and in order.
+// An Interceptor handles a request, and calls serve to execute it. The client gets the returned
+// status, or the real response if serve was called and the status is OK. The requests of one
+// session arrive one at a time and in order.
 type Interceptor func(r Request, serve func()) Status
 
-// Intercept passes all further requests to intercept; nil ends that.
+// Intercept passes all further requests to intercept. A nil argument ends the interception.
 func (s *Server) Intercept(intercept Interceptor) { s.interceptor.Store(&intercept) }
 
 // Types of packets, and the flag of an open for writing.

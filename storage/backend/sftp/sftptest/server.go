@@ -26,17 +26,18 @@ const (
 type Server struct {
 	// Addr is host:port.
 	Addr string
-	// HostKey is the one that it shows.
+	// HostKey is the key that the server presents.
 	HostKey ssh.PublicKey
-	// Logins counts connections that were let in, Accepted all.
+	// Logins counts the connections that logged in, and Accepted counts all connections.
 	Logins, Accepted atomic.Int32
-	// Forwarded counts the connections that it has made as a jump host.
+	// Forwarded counts the connections that the server has opened as a jump host.
 	Forwarded atomic.Int32
 	// Moved counts the bytes of all connections, in both directions.
 	Moved atomic.Int64
-	// CutAfter, if not 0, is after how many bytes each connection breaks.
+	// CutAfter, if not 0, is the number of bytes after which each connection breaks.
 	CutAfter atomic.Int64
-	// AskForPassword has it take the password as the answer to a question only.
+	// AskForPassword makes the server accept the password only through keyboard-interactive
+	// authentication.
 	AskForPassword atomic.Bool
 	// NoSync hides the extension fsync@openssh.com from new sessions.
 	NoSync atomic.Bool
@@ -66,7 +67,7 @@ func New(t testing.TB, dir string, allowed ssh.PublicKey, options ...func(*ssh.S
 	return s
 }
 
-// Start is New for those who call Close themselves.
+// Start is like New, but the caller must call Close.
 func Start(dir string, allowed ssh.PublicKey, options ...func(*ssh.ServerConfig)) (*Server, error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -234,7 +235,7 @@ func (s *Server) session(channel ssh.Channel, requests <-chan *ssh.Request) {
 	}
 }
 
-// countedConn breaks after so many bytes as the server says.
+// countedConn is a connection that breaks after Server.CutAfter bytes.
 type countedConn struct {
 	net.Conn
 	server *Server
@@ -258,7 +259,7 @@ func (c *countedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// full counts n bytes more and breaks the connection if these are too many.
+// full adds n bytes to the count, and breaks the connection if the count exceeds the limit.
 func (c *countedConn) full(n int) bool {
 	c.server.Moved.Add(int64(n))
 	most := c.server.CutAfter.Load()

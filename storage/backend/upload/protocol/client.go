@@ -13,21 +13,20 @@ import (
 // Client sends uploads over HTTP/1.1. It is safe for concurrent use.
 type Client struct{ sender *upload.Sender }
 
-// New makes a Client that reaches servers by these routes.
+// New returns a Client that reaches servers through routes.
 func New(routes *network.Routes) *Client { return &Client{upload.NewSender(routes)} }
 
 // protocol is one way to upload. It holds no state: everything is in the
 // Upload. A nil Failure is success.
 type protocol interface {
-	// open makes the session of a protocol that has them.
+	// open creates the session, if the protocol uses sessions.
 	open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure)
-	// find asks what the server has of Upload.Session.
+	// find queries how much of Upload.Session the server has.
 	find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure)
-	// send sends the content from byte from on, or the parts that the session
-	// does not have.
+	// send sends the content starting at offset from, or the parts that the session lacks.
 	send(ctx context.Context, c *Client, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure)
-	// discard asks the server to forget the upload at url. One that is gone, or
-	// cannot be deleted, is no failure.
+	// discard asks the server to forget the upload at url. An upload that is gone or cannot be
+	// deleted is not a failure.
 	discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure
 }
 
@@ -49,7 +48,7 @@ func protocolOf(p remote.Protocol) (protocol, *upload.Failure) {
 	return nil, &upload.Failure{Err: errcode.Errorf(errcode.Internal, "there is no protocol %q", p)}
 }
 
-// OpenSession makes a resource for an upload at the server.
+// OpenSession creates the resource for an upload on the server.
 func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f != nil {
@@ -58,7 +57,7 @@ func (c *Client) OpenSession(ctx context.Context, d *upload.Upload) (upload.Open
 	return impl.open(ctx, c, d)
 }
 
-// FindSession asks what the server has.
+// FindSession queries how much of the upload the server has.
 func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Found, *upload.Failure) {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f != nil {
@@ -68,8 +67,8 @@ func (c *Client) FindSession(ctx context.Context, d *upload.Upload) (upload.Foun
 	return found, conceal(d, f)
 }
 
-// Send sends the content from byte from on, or the parts that the session does
-// not have, and returns the server's last answer.
+// Send sends the content starting at offset from, or the parts that the session lacks, and returns
+// the server's last response.
 func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	impl, f := protocolOf(d.Session.Protocol)
 	if f != nil {
@@ -79,8 +78,8 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	return answer, conceal(d, f)
 }
 
-// conceal leaves out of a failure, whose answer is shown, where the upload is to
-// be continued: that may be all that it takes to write there.
+// conceal removes the session's location from a failure, whose response is shown to users. The
+// location alone may be enough to write to the upload.
 func conceal(d *upload.Upload, f *upload.Failure) *upload.Failure {
 	if f != nil && f.Answer != nil && d.Session.Protocol.HasSession() {
 		f.Answer.Shown.ActualURL = locator.RedactURL(d.URL)
@@ -100,7 +99,7 @@ func (c *Client) Discard(ctx context.Context, d *upload.Upload, url string) *err
 	return f.Err
 }
 
-// found asks how much an upload at a URL has, by the protocol's own way.
+// found returns a function that uses protocol p to query how many bytes the upload at a URL has.
 func (c *Client) found(ctx context.Context, d *upload.Upload, p protocol) func(url string) (int64, *upload.Failure) {
 	return func(url string) (int64, *upload.Failure) {
 		there := *d

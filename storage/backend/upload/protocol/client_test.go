@@ -86,7 +86,7 @@ func newUpload(protocol remote.Protocol, url string, size int64) (*upload.Upload
 	}, s
 }
 
-// noted is what a Progress was told.
+// noted records the calls to a Progress.
 type noted struct {
 	offsets []int64
 	parts   []remote.SessionPart
@@ -104,8 +104,8 @@ func (n *noted) progress() upload.Progress {
 	}
 }
 
-// send sends and checks what holds of every upload: content is closed and not
-// touched afterwards, and failures tell no secret.
+// send sends an upload and checks the invariants of all uploads: the content is closed and not read
+// afterwards, and failures reveal no secret.
 func send(t testing.TB, c *Client, d *upload.Upload, s *source, from int64, n *noted) (*upload.Answer, *upload.Failure) {
 	t.Helper()
 	answer, f := c.Send(t.Context(), d, from, n.progress())
@@ -150,7 +150,8 @@ func newClient(t testing.TB, o *webtest.Origin, change ...func(*network.Config))
 	return New(routes)
 }
 
-// pipeClient talks to serve over memory, in the time of the bubble.
+// pipeClient returns a client that is connected to serve through memory, for use in a synctest
+// bubble.
 func pipeClient(t *testing.T, serve func(net.Conn, *http.Request), change ...func(*network.Config)) *Client {
 	t.Helper()
 	lookup, dial := webtest.Pipe(t, serve)
@@ -219,8 +220,7 @@ func TestHeadersOfUploads(t *testing.T) {
 	}
 }
 
-// A signature of version 2 covers the Content-Type: one that was made without any
-// allows none.
+// A version 2 signature covers the Content-Type, so a URL that was signed without one allows none.
 func TestHeadersCanBeLeftOut(t *testing.T) {
 	refuses := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.Header["Content-Type"])+len(r.Header["User-Agent"]) > 0 {
@@ -273,7 +273,7 @@ func TestStatusesOfUploads(t *testing.T) {
 	}
 }
 
-// 303 says that the request was carried out, and is never followed.
+// A 303 means that the request was executed, and is never followed.
 func TestSeeOtherIsTaken(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	sink.Fault(webtest.SinkFault{Kind: webtest.FaultStatus, Status: 303, Location: "/result" + secretQuery})
@@ -333,8 +333,8 @@ func TestRedirectsOfUploads(t *testing.T) {
 	}
 }
 
-// A server may answer 301 or 302 once it has carried a request out. One that must
-// not be made twice is not made again elsewhere.
+// A server may respond with 301 or 302 after executing a request. A request that must not be sent
+// twice does not follow such a redirect.
 func TestRedirectsOfOnlyRequests(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	for _, method := range []string{"POST", "PATCH", "PUT"} {
@@ -360,8 +360,8 @@ func TestRedirectsOfOnlyRequests(t *testing.T) {
 	}
 }
 
-// Whether a server that broke down has carried a request out nobody knows, behind
-// a proxy with statuses of its own either.
+// If a server breaks down, it is unknown whether the request was executed. The same holds behind a
+// proxy with its own statuses.
 func TestStatusesOfUnknownOutcome(t *testing.T) {
 	for status, want := range map[int]bool{
 		400: false, 408: false, 429: false, 499: false, 500: true, 501: false, 502: true, 503: false, 504: true, 507: false,
@@ -381,7 +381,8 @@ func failureCode(f *upload.Failure) errcode.Code {
 	return f.Err.Code
 }
 
-// A redirect may not lead where the policy does not allow, even within a name.
+// An upload sends the password in the proxy's URL. A missing or wrong password is a definite
+// failure.
 func TestUploadThroughAProxyThatWantsAPassword(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)

@@ -1,4 +1,4 @@
-// Package protocol sends uploads over HTTP, by the protocol that the server speaks: one
-// request, ranges, Google Cloud Storage, presigned parts of S3, tus, or resumable uploads
-// of the IETF. Each has a file of its own.
+// Package protocol sends uploads over HTTP with the protocol that the server supports: a single
+// request, ranges, Google Cloud Storage, presigned S3 parts, tus, or IETF resumable uploads. Each
+// protocol has its own file.
 package protocol

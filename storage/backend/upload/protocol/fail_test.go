@@ -53,8 +53,8 @@ func rawServer(t testing.TB, serve func(*net.TCPConn)) string {
 	return "http://" + l.Addr().String() + "/f" + secretQuery
 }
 
-// A server that refuses may answer and close while content is still coming: its
-// answer counts, not the reset.
+// A server may refuse and close the connection while content is still being sent. Its response is
+// reported, not the reset.
 func TestEarlyRefusalIsReported(t *testing.T) {
 	const size = 20 << 20
 	for _, status := range []int{401, 413} {
@@ -80,8 +80,8 @@ func TestEarlyRefusalIsReported(t *testing.T) {
 	}
 }
 
-// The same from a server that closes at once, with bytes that it has not read:
-// the kernel sends a reset after the answer.
+// The response is also reported if the server closes immediately with unread bytes, so that the
+// kernel sends a reset after the response.
 func TestAnswerCountsMoreThanAReset(t *testing.T) {
 	url := rawServer(t, func(conn *net.TCPConn) {
 		_, _ = io.CopyN(io.Discard, conn, 300_000)
@@ -97,7 +97,7 @@ func TestAnswerCountsMoreThanAReset(t *testing.T) {
 	}
 }
 
-// A success before everything was sent is none.
+// A successful response that arrives before all content was sent is a failure.
 func TestEarlySuccessIsIncomplete(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	for _, status := range []int{200, 204, 303} {
@@ -169,8 +169,8 @@ func TestNothingIsUnknownBeforeARequest(t *testing.T) {
 	}
 }
 
-// Wherever the connection breaks once a byte of the request has come, nobody
-// knows; a request that did not come whole was not taken for whole.
+// If the connection breaks at any point after the first byte of the request, the outcome is
+// unknown. The server never mistakes a truncated request for a complete one.
 func TestCutAnywhereIsUnknown(t *testing.T) {
 	var cut atomic.Int64
 	var whole atomic.Int64
@@ -236,8 +236,8 @@ func TestLostAndLateAnswers(t *testing.T) {
 	}
 }
 
-// The time for an answer begins with the last byte that was sent, and a server
-// that takes some of the content has not stalled.
+// The response timeout starts after the last byte was sent, and a server that keeps reading content
+// has not stalled.
 func TestSlowUploadIsNoStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := pipeClient(t, func(far net.Conn, r *http.Request) {
@@ -258,8 +258,8 @@ func TestSlowUploadIsNoStall(t *testing.T) {
 	})
 }
 
-// The time for an answer is that of downloads, and begins anew with each sign that
-// the server is at work.
+// The response timeout is the same as for downloads, and restarts with each sign that the server is
+// working.
 func TestSlowAnswersToUploads(t *testing.T) {
 	for _, tc := range []struct {
 		silent, most time.Duration
@@ -345,8 +345,8 @@ func TestExpectIgnored(t *testing.T) {
 	})
 }
 
-// What is wrong with the content is the failure, and the server cannot take
-// what came for whole.
+// An error in the content is reported as the failure, and the server cannot mistake the received
+// bytes for the whole content.
 func TestContentThatFails(t *testing.T) {
 	changed := errcode.Errorf(errcode.SourceChanged, "it is another")
 	for name, tc := range map[string]struct {
@@ -389,9 +389,8 @@ func TestCanceledUpload(t *testing.T) {
 	}
 }
 
-// Net/http would make some requests again on its own: those with an
-// Idempotency-Key that ended without an answer, on a connection that was used
-// before.
+// Package net/http would automatically retry a request with an Idempotency-Key that gets no
+// response on a reused connection.
 func TestEachTryIsOurs(t *testing.T) {
 	var requests atomic.Int64
 	url := rawServer(t, func(conn *net.TCPConn) {
@@ -427,8 +426,8 @@ func TestEachTryIsOurs(t *testing.T) {
 	}
 }
 
-// A kept connection that the server has closed would make a request unknown
-// that was never made.
+// Reusing a connection that the server has closed would give an unknown outcome to a request that
+// never arrived.
 func TestWholeHasAConnectionOfItsOwn(t *testing.T) {
 	url := rawServer(t, func(conn *net.TCPConn) {
 		r, err := http.ReadRequest(bufio.NewReader(conn))

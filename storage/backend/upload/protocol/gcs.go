@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	// gcsChunk is how many bytes one request has, unless asked; all but the last
-	// have a multiple of gcsUnit.
+	// gcsChunk is the default size of one request in bytes. The size of every request but the last
+	// is a multiple of gcsUnit.
 	gcsChunk = 32 << 20
 	gcsUnit  = 256 << 10
-	// gcsLife is for how long a session is kept.
+	// gcsLife is how long a session is kept.
 	gcsLife = 7 * 24 * time.Hour
-	// statusCanceled is what the service answers once a session was deleted.
+	// statusCanceled is the status that the service returns for a deleted session.
 	statusCanceled = 499
 )
 
-// gcs is the resumable upload of Google Cloud Storage. The URL is that which
-// makes a session, the JSON API's or a signed one of the XML API.
+// gcs is the resumable upload of Google Cloud Storage. The upload's URL is the one that creates a
+// session: a JSON API URL or a signed XML API URL.
 type gcs struct{}
 
 func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
@@ -52,8 +52,8 @@ func (gcs) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	return upload.Opened{Session: remote.Session{URL: at, Expires: time.Now().Add(gcsLife)}}, nil
 }
 
-// status asks how much of the content is there, which also ends an upload that
-// has everything.
+// status queries how much of the content the server has. The query also completes an upload that
+// has all its bytes.
 func (gcs) status(ctx context.Context, c *Client, d *upload.Upload) (*upload.Reply, *upload.Failure) {
 	return c.sender.Deliver(ctx, d, upload.Message{
 		Method: http.MethodPut, URL: d.Session.URL, Partial: true,
@@ -76,7 +76,8 @@ func (p gcs) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Foun
 	return upload.Found{Offset: n}, nil
 }
 
-// refused is nil for an answer that says how much is there, or that all is.
+// refused returns the failure for a response, or nil if the response reports progress or
+// completion.
 func (gcs) refused(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
@@ -121,7 +122,7 @@ func (p gcs) send(ctx context.Context, c *Client, d *upload.Upload, from int64, 
 	}
 }
 
-// finish is the answer to the last chunk.
+// finish interprets the response to the last chunk.
 func (gcs) finish(r *upload.Reply, end, size int64) (*upload.Answer, *upload.Failure) {
 	if end < size {
 		return nil, r.Failed(errcode.UploadProtocol, "the server considered the upload complete after %d bytes of %d", end, size)
@@ -133,8 +134,7 @@ func (gcs) discard(ctx context.Context, c *Client, d *upload.Upload, url string)
 	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url})
 }
 
-// abandon asks for the deletion of an upload, if what lies at its URL is one that
-// still waits for content.
+// abandon deletes the upload at url, if that upload is still waiting for content.
 func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, header http.Header, waits func(http.Header) bool) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: url, Header: header, Named: true})
 	switch {
@@ -148,9 +148,9 @@ func (c *Client) abandon(ctx context.Context, d *upload.Upload, url string, head
 	return c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: url, Header: header})
 }
 
-// erase makes a request that deletes. What is gone, or never was, is deleted. It
-// may lie where the upload went before its user named another origin, which the
-// user's headers are not sent to.
+// erase sends a request that deletes a resource. A missing resource is treated as deleted. The
+// resource may be at an origin that the upload used before the user changed its URL; the user's
+// headers are not sent there.
 func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) *upload.Failure {
 	m.Named = true
 	r, f := c.sender.Deliver(ctx, d, m)
@@ -160,8 +160,7 @@ func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) 
 	return unerased(r)
 }
 
-// unerased is the failure of an answer after which something may be left that can
-// be deleted.
+// unerased returns a failure if the response suggests that something deletable may be left.
 func unerased(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:

@@ -18,9 +18,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// ietf speaks Resumable Uploads for HTTP (draft-ietf-httpbis-resumable-upload,
-// interop version 8), creating uploads carefully: without content, so that where
-// to go on is recorded before there is anything to go on with.
+// ietf implements Resumable Uploads for HTTP (draft-ietf-httpbis-resumable-upload, interop version
+// 8). It creates uploads without content, so that the URL for resuming is recorded before any
+// content is sent.
 type ietf struct{}
 
 const (
@@ -30,8 +30,8 @@ const (
 	statusResumption = 104
 )
 
-// supportsResumption tells an informational answer of this protocol: one of
-// another version, or of none, is ignored.
+// supportsResumption reports whether an informational response belongs to this protocol. A response
+// with a different version, or without a version, is ignored.
 func supportsResumption(status int, h http.Header) bool {
 	version, ok := fieldInteger(h, "Upload-Draft-Interop-Version")
 	return status == statusResumption && ok && strconv.FormatInt(version, 10) == interopVersion
@@ -45,8 +45,8 @@ func ietfHeader(pairs ...string) http.Header {
 	return h
 }
 
-// resumption is what the informational answers to a creation said. They come from
-// another goroutine.
+// resumption collects the informational responses to a creation request. They arrive on a different
+// goroutine.
 type resumption struct {
 	mu        sync.Mutex
 	locations []string
@@ -68,8 +68,8 @@ func (s *resumption) informed(status int, h http.Header) {
 	}
 }
 
-// open makes an upload only where the server offers that for content of this
-// size: any other would take the request without content for an empty file.
+// open creates an upload only if the server offers resumable uploads for content of this size. Any
+// other server would treat the request without content as an empty file.
 func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	server, f := c.options(ctx, d)
 	if f != nil {
@@ -84,7 +84,7 @@ func (p ietf) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Ope
 	return p.create(ctx, c, d)
 }
 
-// create makes an upload.
+// create creates an upload.
 func (p ietf) create(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened, *upload.Failure) {
 	header := ietfHeader("Upload-Complete", "?0", "Upload-Length", strconv.FormatInt(d.Size, 10))
 	if d.Name != "" {
@@ -118,8 +118,8 @@ func answerIfAny(r *upload.Reply) *upload.Answer {
 	return r.Answer()
 }
 
-// opened is what a creation came to. One whose answer is lost, or a failure of
-// the server, has made an upload if an informational answer said so.
+// opened returns the result of a creation request. Even if the response is lost or is a server
+// error, the upload exists if an informational response announced it.
 func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure, offset func(url string) (int64, *upload.Failure)) (upload.Opened, *upload.Failure) {
 	from, locations := d.URL, s.locations
 	if f == nil {
@@ -159,7 +159,8 @@ func (s *resumption) opened(d *upload.Upload, r *upload.Reply, f *upload.Failure
 	return upload.Opened{}, &upload.Failure{Err: e, Answer: answerIfAny(r)}
 }
 
-// understood tells that the server has answered a creation as such.
+// understood reports whether the server recognized the request as the creation of a resumable
+// upload.
 func (s *resumption) understood(r *upload.Reply) bool {
 	said := false
 	for name := range r.Header {
@@ -168,8 +169,8 @@ func (s *resumption) understood(r *upload.Reply) bool {
 	return said || len(s.locations) > 0
 }
 
-// completedEarly judges an answer that comes from the resource which the content
-// is for: it needs no content, and its Location is that of the result.
+// completedEarly interprets a response from the target resource itself. The resource needs no
+// content, and the Location header points to the result.
 func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
 	if !r.Accepted() {
 		return upload.Opened{}, r.Refused()
@@ -177,7 +178,7 @@ func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
 	return upload.Opened{Answer: r.Located()}, nil
 }
 
-// ietfRefused is the failure of an answer that does not take what was asked.
+// ietfRefused returns the failure for a response that rejects the request.
 func ietfRefused(r *upload.Reply) *upload.Failure {
 	switch problem := problemOf(r); {
 	case r.Status == http.StatusBadRequest && problem == "inconsistent-upload-length":
@@ -228,8 +229,8 @@ func (ietf) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p
 	return s.Send(d, from)
 }
 
-// patch adds n bytes from byte at on. The last ones complete the upload; they may
-// be none.
+// patch appends the n bytes that start at offset at. The last request completes the upload, and may
+// be empty.
 func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64, p upload.Progress) (upload.Added, *upload.Failure) {
 	header := ietfHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", partialUpload, "Upload-Complete", "?0")
 	last := at+n == d.Size
@@ -257,21 +258,21 @@ func (ietf) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64,
 	return appended(r, at, n, last)
 }
 
-// ietfCompleted judges the answer of the resource that the upload was for, which
-// may need no more than it has. One that refuses what it got will do so again:
-// nothing is left to go on with.
+// ietfCompleted interprets the response of the target resource, which may not need the rest of the
+// content. A resource that refuses the content will refuse it again, so the upload cannot be
+// resumed.
 func ietfCompleted(ctx context.Context, c *Client, d *upload.Upload, r *upload.Reply, end int64) (upload.Added, *upload.Failure) {
 	if r.Accepted() {
 		return upload.Added{Offset: end, Answer: r.Located(), Complete: true}, nil
 	}
 	f := r.Refused()
-	// The one that is complete must not be found and taken for a success later.
+	// The completed upload must not be found later and mistaken for a success.
 	_ = c.erase(ctx, d, upload.Message{Method: http.MethodDelete, URL: d.Session.URL, Header: ietfHeader()})
 	f.Lost = f.Err.Code.Class() == errcode.Transient
 	return upload.Added{}, f
 }
 
-// appended judges an answer of the upload itself.
+// appended interprets a response from the upload resource.
 func appended(r *upload.Reply, at, n int64, last bool) (upload.Added, *upload.Failure) {
 	offset, told := fieldInteger(r.Header, "Upload-Offset")
 	switch {
@@ -294,8 +295,8 @@ func appended(r *upload.Reply, at, n int64, last bool) (upload.Added, *upload.Fa
 	return got, nil
 }
 
-// reporting tells of the progress that informational answers to one request
-// report, until that has ended.
+// reporting forwards the progress from the informational responses to one request, until the
+// request has ended.
 type reporting struct {
 	p           upload.Progress
 	mu          sync.Mutex // guards what follows
@@ -321,8 +322,8 @@ func (s *reporting) end() {
 	s.most = 0
 }
 
-// contentDigest sets Content-Digest (RFC 9530), for which what is sent is read
-// once more.
+// contentDigest sets Content-Digest (RFC 9530), which requires reading the request's content an
+// extra time.
 func contentDigest(ctx context.Context, d *upload.Upload, h http.Header, at, n int64) *upload.Failure {
 	if !d.Outgoing.DigestHeaders || n == 0 {
 		return nil

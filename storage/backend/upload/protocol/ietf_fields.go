@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// fieldInteger is the value of an Item field that is a non-negative Integer (RFC
-// 9651, section 3.3.1). Any other is ignored, as the draft says.
+// fieldInteger returns the value of an Item field that is a non-negative Integer (RFC 9651, section
+// 3.3.1). Other values are ignored, as the draft requires.
 func fieldInteger(h http.Header, name string) (int64, bool) {
 	item, err := httpsfv.UnmarshalItem(h.Values(name))
 	if err != nil {
@@ -25,8 +25,8 @@ func fieldInteger(h http.Header, name string) (int64, bool) {
 	return n, ok && n >= 0
 }
 
-// uploadLimit is an Upload-Limit: bytes, or content.UnknownSize where nothing is
-// said.
+// uploadLimit is a parsed Upload-Limit header. Sizes are in bytes, or content.UnknownSize if
+// absent.
 type uploadLimit struct {
 	maxSize, minSize, maxAppend, minAppend int64
 	// maxAge is how many seconds the upload will be kept.
@@ -38,8 +38,8 @@ func noLimit() uploadLimit {
 	return uploadLimit{maxSize: no, minSize: no, maxAppend: no, minAppend: no, maxAge: no}
 }
 
-// limitOf reads an Upload-Limit. One with a member of the wrong type is ignored
-// as a whole; members that nobody knows are ignored alone.
+// limitOf parses an Upload-Limit header. If a member has the wrong type, the whole header is
+// ignored. Unknown members are skipped.
 func limitOf(h http.Header) (uploadLimit, bool) {
 	values := h.Values("Upload-Limit")
 	if len(values) == 0 {
@@ -68,16 +68,16 @@ func limitOf(h http.Header) (uploadLimit, bool) {
 	return limit, true
 }
 
-// expires is when an upload ends whose limit was said now.
+// expires returns when the upload expires, given that the limit was received at now.
 func (l *uploadLimit) expires(now time.Time) time.Time {
-	// Beyond a century it is no date any more that everybody can write.
+	// A date more than a century ahead cannot be represented everywhere.
 	if l.maxAge < 0 || l.maxAge > 100*365*24*3600 {
 		return time.Time{}
 	}
 	return now.Add(time.Duration(l.maxAge) * time.Second)
 }
 
-// refuses tells why content of size bytes cannot be sent within the limit.
+// refuses returns an error if content of size bytes cannot be sent within the limit.
 func (l *uploadLimit) refuses(size int64) *errcode.Error {
 	switch {
 	case l.maxSize >= 0 && size > l.maxSize:
@@ -88,8 +88,8 @@ func (l *uploadLimit) refuses(size int64) *errcode.Error {
 	return nil
 }
 
-// problemOf is the type of a problem document (RFC 9457) without what comes before
-// its fragment, "" for any other answer.
+// problemOf returns the fragment of the type URI of a problem document (RFC 9457), or "" for any
+// other response.
 func problemOf(r *upload.Reply) string {
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/problem+json" {
 		return ""

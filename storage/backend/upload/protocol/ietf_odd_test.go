@@ -20,8 +20,8 @@ type folder struct {
 	mu      sync.Mutex
 	files   map[string]string
 	methods []string
-	// answers are headers of all answers to PUT and POST, offers the Upload-Limit
-	// of OPTIONS.
+	// answers holds the headers of all responses to PUT and POST. offers is the Upload-Limit for
+	// OPTIONS.
 	answers http.Header
 	offers  string
 	handle  func(w http.ResponseWriter, r *http.Request) bool
@@ -49,9 +49,9 @@ func (s *folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// TestIETFLeavesWhatIsThere sends a file over another to servers that take no
-// resumable upload for it, or none at all: it is never replaced by an empty one,
-// and never deleted.
+// TestIETFLeavesWhatIsThere uploads over an existing file on servers that do not accept a resumable
+// upload for that file, or for any file. The existing file is never replaced by an empty one, and
+// never deleted.
 func TestIETFLeavesWhatIsThere(t *testing.T) {
 	const content = "the content"
 	open := func(_ context.Context, offset, length int64) (io.ReadCloser, error) {

@@ -39,7 +39,8 @@ func TestIETFCreation(t *testing.T) {
 	}
 }
 
-// An upload that was announced before the answer is lost is gone on with.
+// An upload that an informational response has announced continues even if the final response is
+// lost.
 func TestIETFCreationIsAnnounced(t *testing.T) {
 	for _, announced := range []bool{true, false} {
 		s := uploadtest.NewIETF(t, uploadtest.Options{Faults: uploadtest.Faults{
@@ -53,13 +54,14 @@ func TestIETFCreationIsAnnounced(t *testing.T) {
 	}
 }
 
-// interim is an answer that some 104 answers come before.
+// interim is a response that is preceded by some 104 responses.
 type interim struct {
 	before []http.Header
 	status int
 	header http.Header
 	body   string
-	// offers is the Upload-Limit that OPTIONS is answered with, "" for as anything.
+	// offers is the Upload-Limit in the response to OPTIONS. If it is "", OPTIONS is handled like
+	// any other request.
 	offers string
 }
 
@@ -160,7 +162,7 @@ func TestIETFTellsProgress(t *testing.T) {
 	}
 }
 
-// What a server has no right to say of progress is not passed on.
+// Invalid progress reports from a server are not passed on.
 func TestIETFProgressIsJudged(t *testing.T) {
 	var told []int64
 	r := &reporting{p: upload.Progress{Confirmed: func(n int64, _ time.Time) { told = append(told, n) }}, after: 10, most: 20}
@@ -187,7 +189,7 @@ func TestIETFDigestsAreCompared(t *testing.T) {
 	}
 }
 
-// A content that was refused once it was there is not found complete later.
+// Content that the server refused after receiving it is not reported as complete later.
 func TestIETFResultIsAFailure(t *testing.T) {
 	for status, lost := range map[int]bool{422: false, 500: true, 503: true} {
 		s := uploadtest.NewIETF(t, uploadtest.Options{Faults: uploadtest.Faults{ResultStatus: status}})
@@ -204,7 +206,7 @@ func TestIETFResultIsAFailure(t *testing.T) {
 	}
 }
 
-// A server that does not say that the upload is complete is asked.
+// If a server does not report that the upload is complete, the client queries it.
 func TestIETFCompletionIsNotTold(t *testing.T) {
 	s := uploadtest.NewIETF(t, uploadtest.Options{Faults: uploadtest.Faults{NoComplete: true}})
 	u := newIETFSender(t, s, 2<<20)

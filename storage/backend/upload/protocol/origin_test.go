@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// proxied is a proxy that ends TLS before a server which knows itself by another name,
-// and puts folder before its paths.
+// proxied starts a proxy that terminates TLS and adds the path prefix folder, in front of a server
+// that knows itself by a different name.
 func proxied(t *testing.T, s *uploadtest.Server, name, folder string) *httptest.Server {
 	t.Helper()
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -37,7 +37,8 @@ func proxied(t *testing.T, s *uploadtest.Server, name, folder string) *httptest.
 	return proxy
 }
 
-// An upload is continued at the server that was asked, whatever that calls itself.
+// An upload continues at the origin that the user named, whatever name the server reports for
+// itself.
 func TestUploadsBehindProxies(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, tc := range []struct{ name, folder string }{

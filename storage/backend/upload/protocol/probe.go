@@ -13,12 +13,11 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Probe finds out which protocol the server of an upload speaks, by one request
-// without content: what OPTIONS says of tus
-// (https://tus.io/protocols/resumable-upload) and of resumable uploads
-// (draft-ietf-httpbis-resumable-upload, section 4.1.4). A server that says
-// nothing of either, or answers with a refusal, gets everything in one request;
-// one that does not answer, or only cannot do so now, is a Failure.
+// Probe detects the server's upload protocol with one OPTIONS request without content. It looks for
+// tus (https://tus.io/protocols/resumable-upload) and for resumable uploads
+// (draft-ietf-httpbis-resumable-upload, section 4.1.4). A server that announces neither, or refuses
+// OPTIONS, gets the whole content in one request. Probe returns a Failure if the server does not
+// respond or is temporarily unavailable.
 func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *upload.Failure) {
 	switch d.Method {
 	case http.MethodPost:
@@ -37,10 +36,10 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 	return server.resumes(d), nil
 }
 
-// options is what a server answers to OPTIONS.
+// options is a server's response to OPTIONS.
 type options struct {
 	url *url.URL
-	// header is empty where refused says why there is none of use.
+	// header is empty if there is no usable response; refused then gives the reason.
 	header  http.Header
 	refused string
 }
@@ -55,14 +54,14 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 	case r.OK():
 		return options{url: r.URL, header: r.Header}, nil
 	case r.Status != http.StatusInternalServerError && answers.Temporary(r.Status):
-		// It may speak a protocol that resumes once it is there again.
+		// The server may support a resumable protocol once it is available again.
 		return options{}, r.Refused()
 	}
 	return options{refused: fmt.Sprintf("OPTIONS answered %d", r.Status)}, nil
 }
 
-// answeredOtherwise tells that there was an answer, which is no use: to a request
-// that few servers are made for that says nothing of others.
+// answeredOtherwise reports whether code stands for an unusable response. Few servers are built to
+// handle OPTIONS, so such a response implies nothing about other requests.
 func answeredOtherwise(code errcode.Code) bool {
 	switch code {
 	case errcode.RedirectMany, errcode.RedirectBad, errcode.RedirectScheme, errcode.RedirectBody,
@@ -84,7 +83,7 @@ func oneRequest(method, why string) upload.Choice {
 	return upload.Choice{Protocol: protocol, Reason: fmt.Sprintf("%s: the content is sent in one %s request", why, method)}
 }
 
-// resumes tells whether resumable uploads are offered for the content.
+// resumes chooses resumable uploads if the server offers them for the content.
 func (o *options) resumes(d *upload.Upload) upload.Choice {
 	limit, ok := limitOf(o.header)
 	switch {

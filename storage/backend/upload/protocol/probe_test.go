@@ -76,7 +76,7 @@ func TestProbe(t *testing.T) {
 	}
 }
 
-// A server that may answer otherwise in a while is asked again then.
+// A server whose response may be different later is probed again.
 func TestProbeThatFails(t *testing.T) {
 	o := webtest.New(t, webtest.Options{})
 	for _, status := range []int{429, 502, 503, 504, 522} {

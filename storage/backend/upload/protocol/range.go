@@ -11,13 +11,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// rangeChunk is how many bytes one PUT with a Content-Range has, unless asked: a
-// multiple of 256 KiB, as Google wants it, and of 320 KiB, as OneDrive does.
+// rangeChunk is the default size in bytes of one PUT with a Content-Range. It is a multiple of 256
+// KiB, as Google requires, and of 320 KiB, as OneDrive requires.
 const rangeChunk = 15 << 20
 
-// ranged sends the content in order, in PUTs with a Content-Range (RFC 9110,
-// section 14.5). There is no session: every success says that the chunk is
-// there, and HEAD may say how much is.
+// ranged sends the content in order, in PUTs with a Content-Range (RFC 9110, section 14.5). There
+// is no session: each successful response confirms its chunk, and HEAD may report how much is
+// stored.
 type ranged struct{}
 
 func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
@@ -26,8 +26,8 @@ func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *up
 
 func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
 
-// find believes the server no more than what was confirmed: what lies there
-// beyond that may be of an earlier upload to the same URL.
+// find trusts the server only up to the confirmed offset, because bytes beyond it may come from an
+// earlier upload to the same URL.
 func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
 	if f != nil {
@@ -40,7 +40,7 @@ func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Fou
 	return found, nil
 }
 
-// lengthOf is what an answer to HEAD says of the length of what is there.
+// lengthOf returns the length that a response to HEAD reports.
 func lengthOf(r *upload.Reply) (int64, bool) {
 	if r.Status != http.StatusOK && r.Status != http.StatusNoContent || r.Header.Get("Content-Encoding") != "" {
 		return 0, false
@@ -94,7 +94,7 @@ func (ranged) sendEmpty(ctx context.Context, c *Client, d *upload.Upload) (*uplo
 	return r.Answer(), nil
 }
 
-// refused is nil for an answer that confirms a chunk.
+// refused returns the failure for a response, or nil if the response confirms a chunk.
 func (ranged) refused(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPermanentRedirect:
@@ -111,8 +111,9 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 	return r.Refused()
 }
 
-// check asks whether the server has the whole content: a server that ignores Content-Range has only
-// the last chunk. A server that refuses HEAD is believed. from is where this attempt began.
+// check verifies that the server has the whole content, because a server that ignores Content-Range
+// has only the last chunk. A server that refuses HEAD is trusted. from is the offset at which this
+// attempt began.
 func (p ranged) check(ctx context.Context, c *Client, d *upload.Upload, last *upload.Reply, from int64) (*upload.Answer, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
 	switch {
@@ -152,9 +153,8 @@ func (ranged) checkBeginning(ctx context.Context, c *Client, d *upload.Upload, n
 	return f
 }
 
-// chunk sends the bytes from at to before end of the content in a PUT of their
-// own, with a Content-Range (RFC 9110, section 14.5). A 308 without a Location is
-// an answer.
+// chunk sends the range [at, end) of the content in one PUT with a Content-Range (RFC 9110, section
+// 14.5). A 308 without a Location is a final response, not a redirect.
 func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, end int64) (*upload.Reply, *upload.Failure) {
 	if d.Ending() {
 		return nil, upload.Stopping()
@@ -166,8 +166,8 @@ func (c *Client) chunk(ctx context.Context, d *upload.Upload, url string, at, en
 	})
 }
 
-// received is how many bytes an answer 308 says the server has: those up to the end
-// of its Range, which begins at 0. Without one ok is false.
+// received returns how many bytes the server has according to the Range header of a 308 response;
+// the range begins at 0. Without such a header, ok is false.
 func received(r *upload.Reply) (n int64, ok bool) {
 	last, found := strings.CutPrefix(strings.ReplaceAll(r.Header.Get("Range"), " ", ""), "bytes=0-")
 	if n, ok = answers.Number(last); !found || !ok {
@@ -176,8 +176,8 @@ func received(r *upload.Reply) (n int64, ok bool) {
 	return n + 1, true
 }
 
-// misplaced is the failure of an answer that says that the server has other bytes
-// than it should; nil where it has at least one more than before, and not all.
+// misplaced returns the failure for a response that reports an unexpected offset. It returns nil if
+// the server has at least one byte more than before, but not all bytes.
 func misplaced(r *upload.Reply, before, has, size int64) *upload.Failure {
 	if has > before && has < size {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// resume plays the core: it sends, and asks and goes on after each failure that
-// may pass, until the upload has ended.
+// resume acts as the engine. It sends the content, and after each transient failure it queries the
+// offset and resumes, until the upload has ended.
 func resume(t testing.TB, c *Client, d *upload.Upload, s *source) (*upload.Answer, *upload.Failure) {
 	t.Helper()
 	from := d.Session.Offset
@@ -112,7 +112,7 @@ func TestRangesAreRefused(t *testing.T) {
 	}
 }
 
-// A server that ignores Content-Range has the last chunk only, and says so.
+// A server that ignores Content-Range stores only the last chunk, and reports that size.
 func TestIgnoredRangesAreNoticed(t *testing.T) {
 	for _, noHead := range []bool{false, true} {
 		sink := webtest.NewSink(t, webtest.SinkOptions{IgnoreRanges: true, NoHead: noHead})
@@ -128,7 +128,7 @@ func TestIgnoredRangesAreNoticed(t *testing.T) {
 	}
 }
 
-// What lies at the URL may be of an earlier upload.
+// The content at the URL may come from an earlier upload.
 func TestRangesBelieveNoMoreThanConfirmed(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	c := sinkClient(t, sink)
@@ -253,8 +253,7 @@ func TestSessionsResume(t *testing.T) {
 		if o := has(t, sink, "/f", s); o.Writes != 1 {
 			rt.Errorf("made %d times", o.Writes)
 		}
-		// The server takes bytes as they come, so that nothing it has is sent
-		// again.
+		// The server stores bytes as they arrive, so no stored byte is sent again.
 		if got := sink.Received("/f"); got > d.Size {
 			rt.Errorf("%d bytes came of %d", got, d.Size)
 		}
@@ -317,8 +316,8 @@ func TestSessionsElsewhereAreRefused(t *testing.T) {
 	}
 }
 
-// A server that says that it has less, or all but does not end, is asked again
-// by the core.
+// If a server reports too few bytes, or all bytes without completing the upload, the engine queries
+// it again.
 func TestOffsetsThatDoNotFit(t *testing.T) {
 	at := func(r *upload.Reply, before, has int64) errcode.Code {
 		return failureCode(misplaced(r, before, has, 1000))

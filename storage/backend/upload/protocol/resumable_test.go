@@ -22,7 +22,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// speech is a protocol that resumes, and a server of it.
+// speech is a resumable protocol together with a server for it.
 type speech struct {
 	protocol remote.Protocol
 	serve    func(testing.TB, uploadtest.Options) *uploadtest.Server
@@ -39,8 +39,8 @@ func everySpeech(t *testing.T, test func(*testing.T, speech)) {
 	}
 }
 
-// sender does what the transfer's decisions amount to: it opens, finds and sends,
-// and remembers what it was told.
+// sender imitates the decisions of a transfer. It opens, finds and sends, and remembers the
+// reported progress.
 type sender struct {
 	c       *Client
 	d       upload.Upload
@@ -101,7 +101,7 @@ func (u *sender) progress() upload.Progress {
 	}
 }
 
-// once is one try: the answer, or why there is none.
+// once makes one attempt and returns the response or the failure.
 func (u *sender) once(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	from := int64(0)
 	s := &u.d.Session
@@ -126,7 +126,7 @@ func (u *sender) once(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	return u.c.Send(ctx, &d, from, u.progress())
 }
 
-// run tries until there is an answer or a failure that is final.
+// run retries until it gets a response or a permanent failure.
 func (u *sender) run(t testing.TB, tries int) (*upload.Answer, *upload.Failure) {
 	t.Helper()
 	for range tries {
@@ -212,7 +212,7 @@ func TestResumableUploadOverTLS(t *testing.T) {
 	})
 }
 
-// What arrived before a cut is never sent again, wherever that was.
+// Bytes that arrived before a cut are never sent again, wherever the cut is.
 func TestResumableUploadGoesOnAfterCuts(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		random := rand.New(rand.NewPCG(1, 2))
@@ -276,7 +276,7 @@ func TestResumableUploadIsForgotten(t *testing.T) {
 				t.Errorf("lost %d times, %v", u.lost, u.failures[0].Err)
 			}
 		}
-		// While it is being sent.
+		// The server forgets the upload while it is being sent.
 		s := p.serve(t, uploadtest.Options{})
 		u := newSender(t, p.protocol, s, 3<<20)
 		d := u.d
@@ -342,8 +342,8 @@ func TestResumableUploadWaitsForLocksAndServers(t *testing.T) {
 	})
 }
 
-// A server that kept less than it was sent is sent the rest; one that says that
-// it has more, or nothing new, is not believed.
+// A server that stored fewer bytes than were sent receives the rest. A server that reports more
+// bytes than were sent, or no progress, is not trusted.
 func TestResumableUploadAndTheOffsetsToldIt(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, uploadtest.Options{Faults: uploadtest.Faults{KeepLess: 1000, KeepTimes: 3}})
@@ -365,7 +365,7 @@ func TestResumableUploadAndTheOffsetsToldIt(t *testing.T) {
 	})
 }
 
-// Proxies bound a request without saying how.
+// Proxies limit the size of a request without announcing the limit.
 func TestResumableUploadMakesChunksSmaller(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, uploadtest.Options{Faults: uploadtest.Faults{MaxBody: 1 << 20}})
@@ -425,7 +425,7 @@ func TestResumableUploadWhereItMustNotGo(t *testing.T) {
 				t.Errorf("%s: %+v", location, f)
 			}
 		}
-		// Nor by a redirect.
+		// A redirect does not send the content to a different origin either.
 		front := webtest.New(t, webtest.Options{})
 		front.Redirect("/in", http.StatusTemporaryRedirect, other.URL())
 		u := newSender(t, p.protocol, other, 5000)
@@ -483,7 +483,7 @@ func TestResumableUploadIsDiscarded(t *testing.T) {
 	})
 }
 
-// What is complete is somebody's file, and so may be what is no upload.
+// A complete upload is a user's file, and a resource that is not an upload may be one too.
 func TestOnlyUnfinishedUploadsAreDiscarded(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, uploadtest.Options{})
@@ -501,7 +501,7 @@ func TestOnlyUnfinishedUploadsAreDiscarded(t *testing.T) {
 	})
 }
 
-// A source that cannot be read is what the upload fails with.
+// If the source cannot be read, the upload fails with the source's error.
 func TestResumableUploadOfAnUnreadableSource(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		for _, digests := range []bool{false, true} {

@@ -12,21 +12,21 @@ import (
 )
 
 const (
-	// s3Connections is how many parts are sent at a time, unless asked, and
-	// s3InFlight how many bytes they have together at most.
+	// s3Connections is the default number of parts sent at a time. s3InFlight limits their total
+	// size in bytes.
 	s3Connections = 3
 	s3InFlight    = 64 << 20
 )
 
-// presigned sends the parts of an S3 multipart upload, and completes it, with
-// URLs that somebody else has signed.
+// presigned sends the parts of an S3 multipart upload, and completes the upload, with URLs that a
+// third party has signed.
 type presigned struct{}
 
 func (presigned) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
 	return upload.Opened{}, nil
 }
 
-// find knows nothing: which parts there are only the record says.
+// find does not query the server, because only the record lists the parts that were sent.
 func (presigned) find(_ context.Context, _ *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	return upload.Found{Offset: d.Session.Offset}, nil
 }
@@ -49,7 +49,7 @@ func (p presigned) send(ctx context.Context, c *Client, d *upload.Upload, _ int6
 	return p.complete(ctx, c, d, have, sent)
 }
 
-// checkS3Parts refuses parts that there are no URLs for.
+// checkS3Parts returns an error if some parts have no URL.
 func checkS3Parts(d *upload.Upload) *errcode.Error {
 	size := d.Session.PartSize
 	if size <= 0 {
@@ -62,8 +62,8 @@ func checkS3Parts(d *upload.Upload) *errcode.Error {
 	return nil
 }
 
-// sendPart sends one part and notes its ETag. The content's type is no part's, so
-// that none is sent unless the user wants one.
+// sendPart sends one part and records its ETag. The content type does not apply to a part, so no
+// type is sent unless the user sets one.
 func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part *remote.SessionPart) *upload.Failure {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{
 		Method: http.MethodPut, URL: d.Outgoing.Presigned.PartURL(d.URL, part.Number), Named: true, Keyless: true, Size: part.Size,
@@ -81,8 +81,8 @@ func (presigned) sendPart(ctx context.Context, c *Client, d *upload.Upload, part
 	return nil
 }
 
-// refusedByS3 is refused, but for what S3 says in the body alone: that the content
-// came too slowly.
+// refusedByS3 is like Reply.Refused, but also recognizes an error that S3 reports only in the body:
+// the content arrived too slowly.
 func refusedByS3(r *upload.Reply) *upload.Failure {
 	f := r.Refused()
 	if _, code := s3Result(r.Body); code == "RequestTimeout" {

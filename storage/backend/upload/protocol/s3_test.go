@@ -53,7 +53,7 @@ func TestPresignedDelivers(t *testing.T) {
 	}
 }
 
-// Parts may have URLs of their own, elsewhere: the user's headers do not go there.
+// Parts may have their own URLs at a different origin, which does not receive the user's headers.
 func TestPresignedElsewhere(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	d, s, id := presign(sink, 2500, 1000)
@@ -78,8 +78,7 @@ func TestPresignedElsewhere(t *testing.T) {
 	}
 }
 
-// Whatever breaks, only parts that are not known are sent again, and the object
-// is made once.
+// After any failure, only unrecorded parts are sent again, and the object is created once.
 func TestPresignedResumes(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		sink := webtest.NewSink(t, webtest.SinkOptions{})
@@ -117,7 +116,7 @@ func TestPresignedResumes(t *testing.T) {
 	})
 }
 
-// The answer to the completion was lost: the object tells.
+// The response to the completion was lost, so the object shows the outcome.
 func TestCompletionThatIsNotKnown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prepare func(*webtest.Sink, *upload.Upload)
@@ -197,14 +196,13 @@ func TestErrorsOfS3(t *testing.T) {
 	}
 }
 
-// sendTo sends without looking for secrets in the kept answer, which is the far
-// side's own.
+// sendTo sends without checking for secrets in the stored response, which comes from the server.
 func sendTo(t *testing.T, d *upload.Upload, sink *webtest.Sink, _ *source) (*upload.Answer, *upload.Failure) {
 	t.Helper()
 	return sinkClient(t, sink).Send(t.Context(), d, 0, (&noted{}).progress())
 }
 
-// How many parts are sent at a time follows the room that a host has.
+// The number of concurrent parts follows the host's connection limit.
 func TestPartsShareAHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var room, active, most, connected atomic.Int64
@@ -282,7 +280,7 @@ func TestAbortOfPresigned(t *testing.T) {
 	}
 }
 
-// A success that the service did not word is believed where the object is there.
+// A successful response that is not in S3 format is trusted if the object exists.
 func TestCompletionOfAnotherServer(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	front := webtest.New(t, webtest.Options{})

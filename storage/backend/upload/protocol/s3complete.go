@@ -27,8 +27,8 @@ type completionPart struct {
 	ETag       string
 }
 
-// complete makes the object of the parts. Sent tells that some of them were sent
-// in this try.
+// complete assembles the object from the parts. sent reports whether some parts were sent in this
+// attempt.
 func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, sent bool) (*upload.Answer, *upload.Failure) {
 	var list completion
 	for _, part := range parts {
@@ -55,11 +55,11 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 	case root == "Error":
 		return nil, failedLate(r, code)
 	case r.Broken:
-		// The service answers 200 before it knows.
+		// The service responds with 200 before it knows the result.
 		e := errcode.Errorf(errcode.Reset, "the server's response was cut off")
 		return nil, &upload.Failure{Err: upload.SendError(e, r.URL), Unknown: true, Sent: true, Answer: r.Answer()}
 	case root == "" && d.Outgoing.Presigned.ObjectURL != "":
-		// Whoever says so is not the service.
+		// This response does not come from the S3 service.
 		f = r.Failed(errcode.UploadProtocol, "the response to the completion of the upload is not an S3 response")
 		if _, f = p.object(ctx, c, d, parts, f); f != nil {
 			return nil, f
@@ -68,8 +68,8 @@ func (p presigned) complete(ctx context.Context, c *Client, d *upload.Upload, pa
 	return r.Answer(), nil
 }
 
-// s3Result is the name of the element that a body of S3 is, and the code of an
-// error. Both are "" for anything else.
+// s3Result returns the name of the root element of an S3 response body, and the code if the body is
+// an error. Both are "" for any other body.
 func s3Result(body []byte) (root, code string) {
 	var e struct {
 		XMLName xml.Name
@@ -78,14 +78,14 @@ func s3Result(body []byte) (root, code string) {
 	if xml.Unmarshal(body, &e) != nil {
 		return "", ""
 	}
-	// Only a known form is repeated in messages.
+	// Only a code of the expected form is quoted in messages.
 	if strings.Trim(e.Code, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") != "" || len(e.Code) > 64 {
 		e.Code = ""
 	}
 	return e.XMLName.Local, e.Code
 }
 
-// failedLate is the failure of an answer 200 whose body is an error.
+// failedLate returns the failure for a 200 response whose body is an error.
 func failedLate(r *upload.Reply, code string) *upload.Failure {
 	f := &upload.Failure{Sent: true, Answer: r.Answer(), Err: upload.SendError(&errcode.Error{
 		Code: errcode.Status, Status: r.Status, Message: "the server could not complete the upload: " + code,
@@ -97,8 +97,8 @@ func failedLate(r *upload.Reply, code string) *upload.Failure {
 	return f
 }
 
-// forgotten decides what it means that the server does not know the upload: an
-// earlier try may have completed it. Sent tells that this one has sent parts.
+// forgotten handles a server that does not know the upload, which an earlier attempt may have
+// completed. sent reports whether this attempt has sent parts.
 func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
@@ -112,8 +112,8 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	return nil, gone
 }
 
-// object looks whether the object is there that the parts make, and fails as is
-// said otherwise.
+// object checks whether the object made of the parts exists. If not, it returns the failure
+// otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
 	switch {
@@ -128,9 +128,9 @@ func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts 
 	return object.Answer(), nil
 }
 
-// madeOf tells whether an object's ETag may be that of these parts: where all are
-// of the usual form, it is the MD5 of theirs, and their number. An MD5 alone is
-// that of an object which was sent in one request.
+// madeOf reports whether an object's ETag may belong to these parts. If all ETags have the usual
+// form, the object's ETag is the MD5 of the parts' MD5s, followed by the number of parts. A plain
+// MD5 belongs to an object that was sent in one request.
 func madeOf(etag string, parts []remote.SessionPart) bool {
 	sum, _, _ := strings.Cut(strings.Trim(etag, `"`), "-")
 	if _, ok := md5Of(sum); !ok {

@@ -31,7 +31,7 @@ func TestNginxTakesWhole(t *testing.T) {
 	}
 }
 
-// What did not come whole is not there.
+// A truncated upload is not stored.
 func TestNginxTakesNothingOfWhatBreaks(t *testing.T) {
 	base, files := startNginx(t)
 	d, s := newUpload(remote.ProtocolPut, base+"/f", 20<<20)
@@ -72,7 +72,7 @@ func TestNginxRefuses(t *testing.T) {
 	}
 }
 
-// s3Part is the least size of an S3 part but the last, in bytes.
+// s3Part is the minimum size in bytes of every S3 part but the last.
 const s3Part = 5 << 20
 
 // presignS3 begins an upload of key and signs all that it needs.
@@ -113,7 +113,7 @@ func TestVersityTakesPresigned(t *testing.T) {
 	}
 }
 
-// The answer to the completion is lost: a second try finds the object.
+// The response to the completion is lost, and a second attempt finds the object.
 func TestVersityCompletedBefore(t *testing.T) {
 	s, dir := startVersity(t)
 	c := newClient(t, nil)

@@ -10,8 +10,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Where an upload is to be continued is shown to nobody: not in answers that
-// refuse it either.
+// The session URL of an upload is never shown, not even in responses that refuse the upload.
 func TestSessionsAreNotShown(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{})
 	u := newTusSender(t, s, 1000)
@@ -33,8 +32,8 @@ func TestSessionsAreNotShown(t *testing.T) {
 	}
 }
 
-// What is left at the origin of before is removed there, without the headers that
-// belong to the origin of now.
+// Leftovers at the previous origin are removed there, without the headers that belong to the
+// current origin.
 func TestDiscardsAtAnotherOrigin(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{})
 	u := newTusSender(t, s, 1000)

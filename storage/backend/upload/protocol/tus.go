@@ -20,20 +20,20 @@ import (
 	"godwit/transfer/remote"
 )
 
-// tus speaks tus 1.0.0 (https://tus.io/protocols/resumable-upload) with the
-// extensions creation, expiration, checksum, termination and concatenation.
-// Content does not come with a creation (creation-with-upload): where the answer
-// to that is lost, a whole upload would be left that nobody knows of.
+// tus implements tus 1.0.0 (https://tus.io/protocols/resumable-upload) with the extensions
+// creation, expiration, checksum, termination and concatenation. It does not use
+// creation-with-upload, because a lost response would leave a whole upload on the server at an
+// unknown URL.
 type tus struct{}
 
 const (
 	tusVersion = "1.0.0"
 	tusContent = "application/offset+octet-stream"
-	// statusChecksum is what a wrong Upload-Checksum is answered with.
+	// statusChecksum is the status for a wrong Upload-Checksum.
 	statusChecksum = 460
 )
 
-// tusHeader are the headers of a request, given as names and values.
+// tusHeader returns the headers of a request, built from pairs of names and values.
 func tusHeader(pairs ...string) http.Header {
 	h := http.Header{"Tus-Resumable": {tusVersion}}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -42,7 +42,7 @@ func tusHeader(pairs ...string) http.Header {
 	return h
 }
 
-// tusServer is what a server says of itself when it is asked with OPTIONS.
+// tusServer holds the capabilities that a server reports in response to OPTIONS.
 type tusServer struct {
 	versions, extensions, algorithms []string
 	// maxSize in bytes, or content.UnknownSize.
@@ -63,7 +63,7 @@ func tusServerOf(h http.Header) tusServer {
 	return s
 }
 
-// commas splits lists.
+// commas splits comma-separated lists.
 func commas(values []string) (all []string) {
 	for _, v := range values {
 		for item := range strings.SplitSeq(v, ",") {
@@ -77,8 +77,8 @@ func commas(values []string) (all []string) {
 
 func (s *tusServer) has(extension string) bool { return slices.Contains(s.extensions, extension) }
 
-// askTus asks a server what it can do. One that does not say is tried all the
-// same: its answer to the creation counts.
+// askTus queries the capabilities of a server. If the server reports none, the upload is attempted
+// anyway, and the response to the creation request decides.
 func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 	reply, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodOptions, URL: d.URL})
 	if f != nil || !reply.OK() {
@@ -87,7 +87,7 @@ func askTus(ctx context.Context, c *Client, d *upload.Upload) tusServer {
 	return tusServerOf(reply.Header)
 }
 
-// refuses tells, before anything is sent, why an upload is of no use.
+// refuses returns an error if the upload is known to be impossible before anything is sent.
 func (s *tusServer) refuses(d *upload.Upload) *errcode.Error {
 	switch {
 	case len(s.versions) > 0 && !slices.Contains(s.versions, tusVersion):
@@ -126,7 +126,7 @@ func (tus) open(ctx context.Context, c *Client, d *upload.Upload) (upload.Opened
 	return upload.Opened{Session: session}, f
 }
 
-// createTus makes an upload of size bytes and returns its URL, and when it is forgotten.
+// createTus creates an upload of size bytes and returns its URL and expiry time.
 func createTus(ctx context.Context, c *Client, d *upload.Upload, size int64, header http.Header) (string, time.Time, *upload.Failure) {
 	header.Set("Upload-Length", strconv.FormatInt(size, 10))
 	reply, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodPost, URL: d.URL, Header: header})
@@ -147,7 +147,7 @@ func createTus(ctx context.Context, c *Client, d *upload.Upload, size int64, hea
 	return at, tusExpires(reply.Header), nil
 }
 
-// tusMetadata says what the content is, unless the user does.
+// tusMetadata adds metadata that describes the content, unless the user has supplied it.
 func tusMetadata(d *upload.Upload, h http.Header) http.Header {
 	for _, u := range d.Headers {
 		if http.CanonicalHeaderKey(u.Name) == "Upload-Metadata" {
@@ -167,13 +167,13 @@ func tusMetadata(d *upload.Upload, h http.Header) http.Header {
 }
 
 func tusExpires(h http.Header) time.Time {
-	// One that is no date says nothing.
+	// An invalid date is ignored.
 	at, _ := http.ParseTime(h.Get("Upload-Expires"))
 	return at
 }
 
-// tusRefused is the failure of an answer to a request that makes an upload, puts
-// uploads together, or adds bytes to one.
+// tusRefused returns the failure for a refused request that creates an upload, concatenates
+// uploads, or appends bytes.
 func tusRefused(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusPreconditionFailed:
@@ -186,16 +186,16 @@ func tusRefused(r *upload.Reply) *upload.Failure {
 	return r.Refused()
 }
 
-// tusUpload is a resource at the server that takes size bytes of the content,
-// from base on.
+// tusUpload is a resource on the server that receives size bytes of the content, starting at offset
+// base.
 type tusUpload struct {
 	url        string
 	base, size int64
-	// override: PATCH is asked for with POST.
+	// override means that PATCH requests are sent as POST.
 	override bool
 }
 
-// found asks how much an upload has. The answer says it.
+// found queries how many bytes an upload has. It also returns the response.
 func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int64, *upload.Reply, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: u.url, Header: tusHeader()})
 	switch {
@@ -204,7 +204,7 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return 0, nil, r.Forgotten()
 	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "":
-		// From anything but the tus server itself it is about credentials.
+		// A 403 that does not come from the tus server itself concerns the credentials.
 		return 0, nil, r.Forgotten()
 	case !r.OK():
 		return 0, nil, tusRefused(r)
@@ -240,8 +240,9 @@ func (tus) send(ctx context.Context, c *Client, d *upload.Upload, from int64, p 
 	return u.send(ctx, c, d, from, p.Confirmed)
 }
 
-// send sends the content of an upload from byte from of it on. Of one that needs
-// nothing more, such as an empty one, the answer is what it says of itself.
+// send sends the content of an upload, starting at offset from within the upload. If the upload
+// needs no more bytes, for example because it is empty, send returns the response to a status
+// query.
 func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from int64, confirmed func(int64, time.Time)) (*upload.Answer, *upload.Failure) {
 	if from == u.size {
 		offset, r, f := u.found(ctx, c, d)
@@ -258,7 +259,7 @@ func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from 
 	return s.Send(d, from)
 }
 
-// patch adds n bytes from byte at of an upload on.
+// patch appends the n bytes that start at offset at within the upload.
 func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64) (upload.Added, *upload.Failure) {
 	header := tusHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", tusContent)
 	if f := u.checksum(ctx, d, header, at, n); f != nil {
@@ -285,7 +286,7 @@ func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, 
 	return upload.Added{Offset: offset, Expires: tusExpires(r.Header), Answer: r.Answer(), Complete: offset == u.size}, nil
 }
 
-// deliver asks with POST where PATCH is not let through.
+// deliver sends a request, and falls back to POST if PATCH is blocked.
 func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m upload.Message) (*upload.Reply, *upload.Failure) {
 	if !u.override {
 		r, f := c.sender.Deliver(ctx, d, m)
@@ -299,7 +300,7 @@ func (u *tusUpload) deliver(ctx context.Context, c *Client, d *upload.Upload, m 
 	return c.sender.Deliver(ctx, d, m)
 }
 
-// checksum sets Upload-Checksum, for which what is sent is read once more.
+// checksum sets Upload-Checksum, which requires reading the request's content an extra time.
 func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.Header, at, n int64) *upload.Failure {
 	var h hash.Hash
 	switch d.Session.Checksum {
@@ -321,7 +322,7 @@ func (u *tusUpload) checksum(ctx context.Context, d *upload.Upload, header http.
 	return f
 }
 
-// discard asks for termination, which not every server has.
+// discard uses the termination extension, which not every server supports.
 func (tus) discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure {
 	return c.abandon(ctx, d, url, tusHeader(), func(h http.Header) bool {
 		offset := h.Get("Upload-Offset")

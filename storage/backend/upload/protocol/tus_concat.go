@@ -17,21 +17,21 @@ import (
 )
 
 const (
-	// concatPart is the size of a partial upload unless something else is wanted,
-	// concatPartMost what it grows to for large content.
+	// concatPart is the default size of a partial upload. concatPartMost is the size up to which it
+	// grows for large content.
 	concatPart     = 16 << 20
 	concatPartMost = 32 << 20
-	// concatParts is how many there may be: their URLs make one header, and many
-	// servers take no more than 8 KiB of that.
+	// concatParts is the maximum number of partial uploads. Their URLs go into one header, and many
+	// servers limit a header to 8 KiB.
 	concatParts = 128
-	// concatInFlight bounds what a kill costs: the bytes of partial uploads that
-	// are not complete.
+	// concatInFlight limits the bytes in incomplete partial uploads, which are lost if the process
+	// is killed.
 	concatInFlight = 64 << 20
 )
 
-// partSize is that of partial uploads which are sent beside each other and then
-// put together, 0 where the content goes in order: where that is not wanted, not
-// possible, or of no use.
+// partSize returns the size of the partial uploads, which are sent in parallel and then
+// concatenated. It returns 0, for a sequential upload, if concatenation is not wanted, not
+// possible, or not useful.
 func (s *tusServer) partSize(d *upload.Upload) int64 {
 	size := d.PartSize
 	if size == 0 {
@@ -45,20 +45,19 @@ func (s *tusServer) partSize(d *upload.Upload) int64 {
 	return size
 }
 
-// joining puts partial uploads together.
+// joining concatenates partial uploads.
 type joining struct {
 	c     *Client
 	d     *upload.Upload
 	parts []remote.SessionPart // in order
 }
 
-// concatenate sends the parts that the session does not have, and puts all of
-// them together.
+// concatenate sends the parts that the session lacks, and then concatenates all parts.
 func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Progress) (*upload.Answer, *upload.Failure) {
 	s := upload.NewParts(d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
 	have, f := s.Run(ctx, p.PartSent)
 	if f != nil {
-		// Only putting the parts together twice would be seen by anybody.
+		// Sending a part twice is harmless; only a repeated concatenation would be visible.
 		f.Unknown = false
 		return nil, f
 	}
@@ -66,9 +65,8 @@ func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Prog
 	return j.join(ctx)
 }
 
-// sendPartial makes an upload for a part and fills it. Nobody else will go on with
-// it, so that after an interruption it is asked and continued here, as long as
-// that gets on.
+// sendPartial creates and fills the upload for one part. No later attempt will resume that upload,
+// so sendPartial itself resumes it after an interruption, as long as it makes progress.
 func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *remote.SessionPart) *upload.Failure {
 	var f *upload.Failure
 	part.Ref, _, f = createTus(ctx, c, d, part.Size, tusHeader("Upload-Concat", "partial"))
@@ -89,8 +87,8 @@ func sendPartial(ctx context.Context, c *Client, d *upload.Upload, part *remote.
 	}
 }
 
-// discardPartial asks the server to forget a part that has failed: no record
-// names it. What does not come of that is left to expire.
+// discardPartial asks the server to forget a failed part, because no record refers to it. If that
+// request fails, the part is left to expire.
 func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string, f *upload.Failure) *upload.Failure {
 	if f != nil && ctx.Err() == nil {
 		_ = tus{}.discard(ctx, c, d, url)
@@ -98,8 +96,8 @@ func discardPartial(ctx context.Context, c *Client, d *upload.Upload, url string
 	return f
 }
 
-// join asks for one upload of all the parts. One whose answer is lost may be
-// asked for again: nothing but the parts tells that it was carried out.
+// join requests the concatenation of all parts. If the response is lost, the request may be
+// repeated, because only the parts can show that it was executed.
 func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	paths := make([]string, len(j.parts))
 	for i, part := range j.parts {
@@ -126,8 +124,7 @@ func (j *joining) join(ctx context.Context) (*upload.Answer, *upload.Failure) {
 	return j.joined(ctx, r)
 }
 
-// gone looks for a part that the server has forgotten, as the reason why it
-// will not put the parts together.
+// gone checks whether the server refuses the concatenation because it has forgotten a part.
 func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Failure {
 	if refused.Err.Code.Class() == errcode.Transient {
 		return nil
@@ -141,9 +138,9 @@ func (j *joining) gone(ctx context.Context, refused *upload.Failure) *upload.Fai
 	return nil
 }
 
-// joined waits until the server has put the parts together: it may go on with that
-// after its answer, and says Upload-Offset once it is done. The answer is that of the
-// request that asked for it, at the URL of what was made.
+// joined waits until the server has concatenated the parts. The server may continue that work after
+// responding, and reports Upload-Offset when it is done. joined returns the response to the
+// concatenation request, with the URL of the final upload.
 func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, *upload.Failure) {
 	at, e := j.d.Resource(r.URL, r.Header["Location"], func(url string) (int64, *upload.Failure) {
 		head, f := j.look(ctx, url)
@@ -182,8 +179,8 @@ func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, 
 }
 
 const (
-	// joinPause is that between two looks at parts that are put together, at first
-	// and at most.
+	// joinPause is the initial interval between polls of a concatenation; the next constant is the
+	// maximum.
 	joinPause     = 100 * time.Millisecond
 	joinPauseMost = 30 * time.Second
 )
@@ -192,7 +189,7 @@ func (j *joining) look(ctx context.Context, url string) (*upload.Reply, *upload.
 	return j.c.sender.Deliver(ctx, j.d, upload.Message{Method: http.MethodHead, URL: url, Header: tusHeader()})
 }
 
-// whole tells whether an upload has all that its parts have.
+// whole reports whether an upload contains all bytes of its parts.
 func (j *joining) whole(head *upload.Reply) (bool, *upload.Failure) {
 	size := strconv.FormatInt(j.d.Size, 10)
 	if length := head.Header.Get("Upload-Length"); length != "" && length != size {
@@ -201,8 +198,7 @@ func (j *joining) whole(head *upload.Reply) (bool, *upload.Failure) {
 	return head.Header.Get("Upload-Offset") == size, nil
 }
 
-// pause waits before the next look. The parts may be put together even if nobody sees
-// that any more.
+// pause waits before the next poll. The concatenation may still complete after polling has stopped.
 func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Time) *upload.Failure {
 	if j.d.Ending() {
 		return upload.Stopping()

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// What the server says of the upload that it has made of parts.
+// The client validates the server's description of the concatenated upload.
 func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 	for name, tc := range map[string]struct {
 		made, head interim
@@ -66,7 +66,7 @@ func TestTusPartsPutTogetherAreJudged(t *testing.T) {
 	}
 }
 
-// A server may put parts together after its answer, and may fail at that.
+// A server may concatenate the parts after its response, and the concatenation may fail.
 func TestTusPartsArePutTogetherLater(t *testing.T) {
 	for status, want := range map[int]errcode.Code{200: "", 410: errcode.UploadIncomplete} {
 		o := webtest.New(t, webtest.Options{})
@@ -87,7 +87,8 @@ func TestTusPartsArePutTogetherLater(t *testing.T) {
 	}
 }
 
-// An upload that needs nothing more is asked, and believed only if it says so.
+// If no bytes are left to send, the client queries the server, and succeeds only if the server
+// confirms all bytes.
 func TestTusWithNothingLeftToSend(t *testing.T) {
 	for name, tc := range map[string]struct {
 		answer interim
@@ -107,7 +108,7 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 	}
 }
 
-// Answers to bytes that were sent which are not what they should be.
+// Invalid responses to append requests.
 func TestAnswersToAppends(t *testing.T) {
 	for name, tc := range map[string]struct {
 		protocol remote.Protocol

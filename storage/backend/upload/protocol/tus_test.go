@@ -101,7 +101,7 @@ func TestTusChecksums(t *testing.T) {
 	}
 }
 
-// A chunk with a checksum counts whole or not at all.
+// A chunk with a checksum is stored whole or not at all.
 func TestTusChecksumsAndCuts(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{Faults: uploadtest.Faults{CutAfter: 700_000, CutTimes: 2}})
 	u := newTusSender(t, s, 3<<20)
@@ -218,7 +218,7 @@ func TestTusPartsAreOfUse(t *testing.T) {
 	}
 }
 
-// Parts that a server has are not sent again, by whoever goes on.
+// Parts that the server has are not sent again, whichever node resumes the upload.
 func TestTusPartsAfterFailures(t *testing.T) {
 	for name, faults := range map[string]uploadtest.Faults{
 		"cuts":             {CutAfter: 300_000, CutTimes: 30},
@@ -232,7 +232,7 @@ func TestTusPartsAfterFailures(t *testing.T) {
 			s := uploadtest.NewTus(t, uploadtest.Options{Faults: faults})
 			u := newJoiner(t, s, 9<<20+5)
 			u.mustRun(t, s, 6)
-			// Parts that were under way with no answer are sent again.
+			// Parts that were in flight without a response are sent again.
 			if most := u.d.Size + 6*4<<20; s.Received() > most {
 				t.Errorf("received %d", s.Received())
 			}
@@ -247,7 +247,7 @@ func TestTusPartsAfterFailures(t *testing.T) {
 	}
 }
 
-// In a part what arrived is gone on from within the same try.
+// A part that is cut resumes from the received bytes within the same attempt.
 func TestTusPartsSurviveCutsAtOnce(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{Faults: uploadtest.Faults{CutAfter: 300_000, CutTimes: 20}})
 	u := newJoiner(t, s, 9<<20+5)
@@ -291,7 +291,7 @@ func TestTusPartsWhenTheLastReplyIsLost(t *testing.T) {
 	}
 }
 
-// mustSendParts sends all parts, but does not put them together.
+// mustSendParts sends all parts, but does not concatenate them.
 func (u *sender) mustSendParts(t *testing.T) {
 	t.Helper()
 	d := u.d
@@ -313,7 +313,7 @@ func TestTusPartsAreForgotten(t *testing.T) {
 	}
 }
 
-// A part that has failed is known to nobody, and does not stay.
+// A failed part is not recorded anywhere, so it is removed from the server.
 func TestTusPartsThatFailAreRemoved(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{Faults: uploadtest.Faults{
 		Status: http.StatusForbidden, StatusTimes: 1, StatusAfter: 3, Method: http.MethodPatch,
@@ -396,7 +396,7 @@ func TestTusExpiresIsADate(t *testing.T) {
 
 var errBroken = errors.New("broken")
 
-// A source whose reading breaks is not mistaken for the network.
+// A read error of the source is not mistaken for a network error.
 func TestChunkDigestOfABrokenSource(t *testing.T) {
 	d := &upload.Upload{Size: 10, Open: func(context.Context, int64, int64) (io.ReadCloser, error) { return nil, errBroken }}
 	if _, f := d.Sum(t.Context(), sha256.New(), 0, 10); f == nil || f.Err.Code != errcode.StoreUnavailable || f.Sent {

@@ -28,8 +28,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// startTusd runs tusd, the reference server of tus, and returns the URL where
-// uploads are made and the folder where they are kept.
+// startTusd runs tusd, the reference server of tus, and returns the URL at which uploads are
+// created and the folder where they are stored.
 func startTusd(t *testing.T) (url, dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -40,7 +40,7 @@ func startTusd(t *testing.T) (url, dir string) {
 	locks.UseIn(stores)
 	h, err := handler.NewHandler(handler.Config{
 		BasePath: "/files/", StoreComposer: stores, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
-		// How long a request may go on whose client has left.
+		// How long a request may keep running after its client has disconnected.
 		GracefulRequestCompletionTimeout: time.Millisecond,
 	})
 	if err != nil {
@@ -51,7 +51,7 @@ func startTusd(t *testing.T) (url, dir string) {
 	return server.URL + "/files/", dir
 }
 
-// cutConn breaks after so many bytes were written.
+// cutConn is a connection that breaks after a given number of bytes has been written.
 type cutConn struct {
 	net.Conn
 	left *atomic.Int64
@@ -148,7 +148,7 @@ func TestTusdForgets(t *testing.T) {
 		t.Fatal(e)
 	}
 	left, err := os.ReadDir(dir)
-	// tusd asks the holder of a lock with a file of its own, and may leave that.
+	// tusd signals the holder of a lock with a separate file, which it may leave behind.
 	left = slices.DeleteFunc(left, func(e os.DirEntry) bool { return path.Ext(e.Name()) == ".stop" })
 	if err != nil || len(left) > 0 {
 		t.Errorf("%v %v", left, err)

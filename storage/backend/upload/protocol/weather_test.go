@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// weather is one thing that goes wrong.
+// weather lists functions that each inject one fault.
 var weather = []func(f *uploadtest.Faults, n int64){
 	func(f *uploadtest.Faults, n int64) { f.CutAfter, f.CutTimes = n, 1 },
 	func(f *uploadtest.Faults, n int64) { f.CutAfter, f.CutTimes = n/8+1, 3 },
@@ -29,8 +29,8 @@ var weather = []func(f *uploadtest.Faults, n int64){
 	func(f *uploadtest.Faults, _ int64) { f.NoInterim = !f.NoInterim },
 }
 
-// Whatever goes wrong, and how often, an upload that gets through has the content,
-// and nothing was asked that the specification forbids.
+// Under any number of faults, a successful upload has the right content, and no request violates
+// the specification.
 func TestResumableUploadInAnyWeather(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		for seed := range uint64(24) {
@@ -58,8 +58,8 @@ func TestResumableUploadInAnyWeather(t *testing.T) {
 	})
 }
 
-// inWeather tries until there is an answer, each time in another weather. The
-// node that tries may be another one each time: only the session is kept.
+// inWeather retries until it gets a response, with different faults each time. Each attempt may run
+// on a different node, so only the session is kept.
 func (u *sender) inWeather(t *testing.T, s *uploadtest.Server, random *rand.Rand) *upload.Answer {
 	t.Helper()
 	for try := range 500 {

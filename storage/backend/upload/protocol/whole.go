@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// whole sends everything in one request, PUT, POST or another method. It cannot
-// be asked about.
+// whole sends the whole content in one request, with PUT, POST or another method. Its progress
+// cannot be queried.
 type whole struct{}
 
 func (whole) open(context.Context, *Client, *upload.Upload) (upload.Opened, *upload.Failure) {
@@ -51,7 +51,7 @@ func (whole) send(ctx context.Context, c *Client, d *upload.Upload, _ int64, _ u
 	return nil, f
 }
 
-// repeatable tells that the request may be made twice.
+// repeatable reports whether the request may be sent twice.
 func repeatable(d *upload.Upload) bool {
 	return remote.Idempotent(d.Method) || d.Outgoing.IdempotencyKey != "" || d.Outgoing.RepeatUnsafe
 }

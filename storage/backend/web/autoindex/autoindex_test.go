@@ -35,7 +35,7 @@ func parse(page []byte) (sizes map[string]int64, first backend.Info, err error) 
 // captured describes the pages in testdata, which real servers have sent for the same folder. Styles,
 // scripts and images were removed from those of Caddy and rclone.
 var captured = map[string]struct {
-	// exactBelow is the size from which sizes are rounded or missing.
+	// exactBelow is the size below which sizes are exact; larger sizes are rounded or missing.
 	exactBelow int64
 	precision  time.Duration
 }{

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// maxPreamble is how many bytes may precede the sign that a page is an index.
+	// maxPreamble is how many bytes may precede the marker that identifies a page as an index.
 	maxPreamble = 2 << 20
 	// maxDetails is how many bytes of the text after a link are searched for its time and size.
 	maxDetails = 256
@@ -29,16 +29,18 @@ const (
 type htmlPage struct {
 	url *url.URL
 	add func(backend.Info) error
-	// isIndex: the page has the title or the sort links of an index. Ended: it has its closing tag.
+	// isIndex is set if the page has the title or the sort links of an index. ended is set if the
+	// page has its closing tag.
 	isIndex, ended bool
 	// isCaddy: the page has Caddy's table.
 	isCaddy bool
 	count   int
 	// lists counts the open elements in which servers put entries.
 	lists int
-	// inHeading and inLink say where text belongs.
+	// inHeading and inLink record which element the current text belongs to.
 	inHeading, inLink bool
-	// entry is that of the last link, if its Path is set; details is the text of its row after the link.
+	// entry is the entry of the last link, if its Path is set. details is the text that follows the
+	// link in its row.
 	entry   backend.Info
 	details string
 }
@@ -178,7 +180,8 @@ func (p *htmlPage) link(href string) error {
 	return nil
 }
 
-// childOf returns the name of what a link leads to directly inside the folder of a page, or "".
+// childOf returns the name of a link's target if the target is directly inside the page's folder,
+// and otherwise "".
 func childOf(page, link *url.URL) (name string, isDir bool) {
 	target := page.ResolveReference(link)
 	if target.Scheme != page.Scheme || !strings.EqualFold(target.Host, page.Host) {

@@ -19,9 +19,9 @@ import (
 type jsonEntry struct {
 	Name string
 	Size *int64
-	// Of nginx.
+	// Fields of nginx.
 	Type, MTime string
-	// Of Caddy.
+	// Fields of Caddy.
 	URL     string
 	IsDir   *bool     `json:"is_dir"`
 	ModTime time.Time `json:"mod_time"`
