@@ -119,8 +119,14 @@ func TestSeveralGrants(t *testing.T) {
 		ns, route string
 		want      errcode.Code
 	}{
-		{"a", Content, ""}, {"b", Content, errcode.Denied}, {"c", Content, errcode.Denied}, {"d", Content, errcode.NamespaceNotFound},
-		{"", Content, errcode.NamespaceInvalid}, {"A", Content, errcode.ID}, {"", Metrics, ""}, {"", "TeamService/GetCaller", ""},
+		{"a", Content, ""},
+		{"b", Content, errcode.Denied},
+		{"c", Content, errcode.Denied},
+		{"d", Content, errcode.NamespaceNotFound},
+		{"", Content, errcode.NamespaceInvalid},
+		{"A", Content, errcode.ID},
+		{"", Metrics, ""},
+		{"", "TeamService/GetCaller", ""},
 	} {
 		_, err := g.decide(t.Context(), who, []string{tc.ns}, tc.route)
 		if (err == nil) != (tc.want == "") || err != nil && !errors.Is(err, &errcode.Error{Code: tc.want}) {

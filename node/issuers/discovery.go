@@ -47,7 +47,7 @@ func discovery(cfg config.Issuer) (func(context.Context) ([]byte, error), error)
 		defer cancel()
 		provider, err := oidc.NewProvider(oidc.ClientContext(ctx, client), cfg.URL)
 		if err != nil {
-			return nil, fmt.Errorf("discovery: %.300s", err)
+			return nil, fmt.Errorf("discovery: %.300s", err.Error()) // the error may quote a whole response
 		}
 		var metadata struct {
 			Keys string `json:"jwks_uri"`

@@ -49,8 +49,13 @@ machine shared password any
 
 func TestNetrcPassword(t *testing.T) {
 	for _, tc := range [][3]string{
-		{"h", "ann", "tab\t\\"}, {"h", "bob", "#1"}, {"h", "eve", ""}, {"h", "guest", "welcome"},
-		{"shared", "eve", "any"}, {"shared", "guest", "any"}, {"other", "ann", ""},
+		{"h", "ann", "tab\t\\"},
+		{"h", "bob", "#1"},
+		{"h", "eve", ""},
+		{"h", "guest", "welcome"},
+		{"shared", "eve", "any"},
+		{"shared", "guest", "any"},
+		{"other", "ann", ""},
 	} {
 		if got := Netrc(accounts).Password(tc[0], tc[1]); got != tc[2] {
 			t.Errorf("%s at %s: %q, want %q", tc[1], tc[0], got, tc[2])

@@ -34,8 +34,12 @@ func NewNamespace(a *cli.App) *cobra.Command {
 
 // settingFlags are the flags of the settings, with their names in an update mask.
 var settingFlags = [][2]string{
-	{"root", "roots"}, {"egress-allow", "egress_allow"}, {"command", "commands"},
-	{"weight", "weight"}, {"max-running", "max_running"}, {"max-queued", "max_queued"},
+	{"root", "roots"},
+	{"egress-allow", "egress_allow"},
+	{"command", "commands"},
+	{"weight", "weight"},
+	{"max-running", "max_running"},
+	{"max-queued", "max_queued"},
 }
 
 // addSettings adds the flags of the settings, and returns a function that reads them.

@@ -93,7 +93,7 @@ func sharedServer(t *testing.T) *server {
 	t.Helper()
 	browser.start(t) // skips the test before a node is started in vain
 	shared.once.Do(func() {
-		dir, err := os.MkdirTemp("", "godwit-uitest-")
+		dir, err := os.MkdirTemp("", "godwit-uitest-") //nolint:usetesting // the folder outlives the first test
 		check(t, err)
 		s := configure(t, dir, "n1")
 		s.start(t)

@@ -52,8 +52,10 @@ func (h *hop) algorithms() (*ssh.ClientConfig, error) {
 		setting string
 		offer   *[]string
 	}{
-		{hostKeyKind, h.HostKeyAlgorithms, &config.HostKeyAlgorithms}, {keyExchangeKind, h.KeyExchanges, &config.KeyExchanges},
-		{cipherKind, h.Ciphers, &config.Ciphers}, {macKind, h.MACs, &config.MACs},
+		{hostKeyKind, h.HostKeyAlgorithms, &config.HostKeyAlgorithms},
+		{keyExchangeKind, h.KeyExchanges, &config.KeyExchanges},
+		{cipherKind, h.Ciphers, &config.Ciphers},
+		{macKind, h.MACs, &config.MACs},
 	} {
 		if *list.offer = list.kind.offer(list.setting); len(*list.offer) == 0 {
 			return nil, errcode.Errorf(errcode.SSHAlgorithm, "%s=%.200s leaves no algorithm that godwit implements; it has %s",

@@ -184,7 +184,7 @@ func serveAgent(t *testing.T, keys []identity) string {
 	for _, key := range keys {
 		checked(0, ring.Add(agent.AddedKey{PrivateKey: key.private}))
 	}
-	dir := checked(os.MkdirTemp("", "agent")) // the path of a socket must be short
+	dir := checked(os.MkdirTemp("", "agent")) //nolint:usetesting // the path of a socket must be short
 	listener := checked(net.Listen("unix", filepath.Join(dir, "s")))
 	var serving sync.WaitGroup
 	serving.Go(func() {
