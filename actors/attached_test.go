@@ -35,8 +35,8 @@ func (b *bubble) waitsForClient(sys *actors.System, id string) {
 	b.waits(sys, id, transfer.PauseSystemPolicy, "no client is watching")
 }
 
-// TestWhileAttached has clients come and go: the transfer runs while there is one, and for
-// 30 s more.
+// TestWhileAttached checks that a transfer runs while a client is attached, and for 30 s after the
+// last client leaves.
 func TestWhileAttached(t *testing.T) {
 	inBubble(t, 160, func(b *bubble) {
 		b.config = rareRenewals
@@ -77,8 +77,8 @@ func TestWhileAttached(t *testing.T) {
 	})
 }
 
-// TestClusterWhileAttached follows a transfer at a node that does not have it, and kills the
-// one that has.
+// TestClusterWhileAttached follows a transfer from a node that does not own it, and kills the
+// owner.
 func TestClusterWhileAttached(t *testing.T) {
 	inCluster(t, 200, 3, func(c *testCluster) {
 		c.slow()

@@ -27,7 +27,7 @@ type balanced struct {
 	loads       map[string]placement.Load
 	ownerWrites atomic.Int64
 	ids         int
-	// cutOff makes the store unreachable for n3, constrained gives it a shortage.
+	// cutOff makes the store unreachable for n3; constrained gives n3 a resource shortage.
 	cutOff, constrained atomic.Bool
 }
 

@@ -32,7 +32,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// batchFixture plays the sync of batches between two real folders.
+// batchFixture acts as the sync that runs batches between two real folders.
 type batchFixture struct {
 	*bubble
 	from, to string
@@ -133,7 +133,8 @@ func (f *batchFixture) poll(sys *actors.System, id string, limit time.Duration) 
 	}
 }
 
-// finish waits for the end of a batch, and checks that it has copied new files and left nothing else.
+// finish waits for the end of a batch, and checks that it has copied the new files and left nothing
+// else.
 func (f *batchFixture) finish(sys *actors.System, id string, files int) {
 	f.Helper()
 	status := f.poll(sys, id, 10*time.Minute)
@@ -189,7 +190,7 @@ func TestBatchOfSmallFilesCostsFourWrites(t *testing.T) {
 	})
 }
 
-// The node is killed during each write in turn, which has or has not taken effect.
+// The node is killed during each write in turn, both before and after the write takes effect.
 func TestBatchSurvivesCrashAtEveryWrite(t *testing.T) {
 	for crashed, n := true, 0; crashed; n++ {
 		inBubble(t, 1, func(b *bubble) {

@@ -37,9 +37,9 @@ type bubble struct {
 	records *storagetest.Memory
 	objects *actorstest.Objects
 	source  *actorstest.Source
-	// hook decides about each call to a store, see storagetest.Faults.
+	// hook returns the fault for each call to a store; see storagetest.Faults.
 	hook func(storagetest.Call) storagetest.Fault
-	// config is what the test changes of a node's configuration.
+	// config adjusts a node's configuration for the test.
 	config func(*actors.Config)
 	// clock is the time of day for links, nil for the virtual one.
 	clock func() time.Time
@@ -59,8 +59,7 @@ func inBubble(t *testing.T, parts int, test func(b *bubble)) {
 	})
 }
 
-// fileLimits are those of a folder, s3Limits those of an object store, with
-// small parts.
+// fileLimits and s3Limits return the limits of a folder and of an object store, with small parts.
 func fileLimits() storage.Limits {
 	return storage.Limits{MinPart: 1, MaxPart: 1 << 30, Preferred: partSize, MaxParts: 10000, MaxPut: partSize, Checkpoint: time.Second}
 }
@@ -139,7 +138,7 @@ func (b *bubble) keepLease(node, incarnation string) (stop context.CancelFunc) {
 // pass lets virtual time pass.
 func pass(d time.Duration) { <-time.After(d) }
 
-// settle lets virtual time pass until nothing happens at this moment.
+// settle advances virtual time and waits until all goroutines are idle.
 func settle(d time.Duration) {
 	pass(d)
 	synctest.Wait()

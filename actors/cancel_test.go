@@ -13,8 +13,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestCancelWhilePublishing cancels a transfer while its result is being published: a successful
-// one stays completed, and a failed one is not retried, also after a crash of the node.
+// TestCancelWhilePublishing cancels a transfer while its result is being published. If publishing
+// succeeds, the transfer stays completed. If it fails, it is not retried, even after a crash of the
+// node.
 func TestCancelWhilePublishing(t *testing.T) {
 	for name, test := range map[string]struct {
 		parts         int
@@ -68,8 +69,8 @@ func TestCancelWhilePublishing(t *testing.T) {
 	}
 }
 
-// TestAnotherURL changes the URL of a paused transfer: it continues if the content is the same,
-// and otherwise starts again without counting a change.
+// TestAnotherURL changes the URL of a paused transfer. The transfer resumes if the content is the
+// same, and otherwise restarts without counting a content change.
 func TestAnotherURL(t *testing.T) {
 	for name, changed := range map[string]bool{"same content": false, "other content": true} {
 		t.Run(name, func(t *testing.T) {

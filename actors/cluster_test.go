@@ -34,7 +34,7 @@ type testCluster struct {
 	cut hook[func(from, to string) bool]
 	// refused breaks the connection before a message is sent.
 	refused hook[func(to, kind string) bool]
-	// arrives is called for every message before it is served; if silent returns true, its answer
+	// arrives is called for every message before it is served. If silent returns true, the response
 	// is lost.
 	arrives hook[func(to, kind string)]
 	silent  hook[func(kind string) bool]
@@ -144,7 +144,7 @@ func (c *testCluster) became(name string, self ownership.Self) {
 // announceTopology sends the current topology to all nodes.
 func (c *testCluster) announceTopology() { c.announceTopologyExceptTo("") }
 
-// announceTopologyExceptTo leaves out one node.
+// announceTopologyExceptTo sends the current topology to all nodes but one.
 func (c *testCluster) announceTopologyExceptTo(blind string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,8 +166,8 @@ func (c *testCluster) announceTopologyExceptTo(blind string) {
 	}
 }
 
-// kill stops a node as kill -9 does. With proof, others find its port closed; otherwise they only
-// miss it.
+// kill stops a node as kill -9 does. With proof, the other nodes find its port closed; otherwise it
+// is only unreachable.
 func (c *testCluster) kill(name string, proof bool) {
 	c.Helper()
 	c.crashUnnoticed(name, proof)
@@ -197,7 +197,8 @@ func (c *testCluster) any(i int) *actors.System {
 	return c.systems[names[i%len(names)]]
 }
 
-// getAll requests transfers in parallel, because each answer may take a while if its node is gone.
+// getAll requests transfers in parallel, because each response may be slow if the transfer's node
+// is gone.
 func (c *testCluster) getAll(ids []string) []*record.Snapshot {
 	c.Helper()
 	out := make([]*record.Snapshot, len(ids))
@@ -214,7 +215,7 @@ func (c *testCluster) getAll(ids []string) []*record.Snapshot {
 	return out
 }
 
-// slow serves each connection one part a second.
+// slow limits each connection to one part per second.
 func (c *testCluster) slow() {
 	c.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
 }
@@ -391,8 +392,8 @@ func TestClusterDrain(t *testing.T) {
 	})
 }
 
-// TestClusterJoin adds a node under load: it takes its share, nothing is fetched
-// twice, and meanwhile every call is answered.
+// TestClusterJoin adds a node under load. The node takes its share, nothing is fetched twice, and
+// every call gets a response meanwhile.
 func TestClusterJoin(t *testing.T) {
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
@@ -461,8 +462,8 @@ func TestClusterJoinWithQueue(t *testing.T) {
 	})
 }
 
-// TestClusterRestart ends all nodes at once and starts them again, one of them
-// never: what it had goes on once its lease has run out.
+// TestClusterRestart stops all nodes together and restarts all but one. The missing node's
+// transfers resume once its lease has expired.
 func TestClusterRestart(t *testing.T) {
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
@@ -483,8 +484,8 @@ func TestClusterRestart(t *testing.T) {
 	})
 }
 
-// TestClusterWatchFollows watches from a node that runs nothing of it, while
-// the transfer moves twice.
+// TestClusterWatchFollows watches a transfer from a node that never runs it, while the transfer
+// moves twice.
 func TestClusterWatchFollows(t *testing.T) {
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()
@@ -528,8 +529,8 @@ func TestClusterWatchFollows(t *testing.T) {
 	})
 }
 
-// TestClusterCommandsAnywhere gives commands to a node that does not own the
-// transfer, on condition and without.
+// TestClusterCommandsAnywhere sends conditional and unconditional commands to a node that does not
+// own the transfer.
 func TestClusterCommandsAnywhere(t *testing.T) {
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.slow()
@@ -592,8 +593,8 @@ func (c *testCluster) cordon(name string, cordoned bool) {
 	}
 }
 
-// TestClusterCordoned cordons one node after the other: the first gives away what it has, the
-// last one finishes what it has begun and says why it begins nothing else.
+// TestClusterCordoned cordons the nodes one by one. The first gives away its transfers. The last
+// finishes its running transfers and explains why it starts no others.
 func TestClusterCordoned(t *testing.T) {
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.slow()
@@ -632,8 +633,8 @@ func TestClusterCordoned(t *testing.T) {
 	})
 }
 
-// TestClusterHostLimit has three nodes fetch from one host: together they open
-// no more connections than it takes.
+// TestClusterHostLimit checks that three nodes together stay within the connection limit of one
+// host.
 func TestClusterHostLimit(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections, cfg.Slots = 6, 32 }
@@ -651,8 +652,8 @@ func TestClusterHostLimit(t *testing.T) {
 	})
 }
 
-// TestClusterHostLimitOfTheDead kills a node that had all connections to a host: its transfers
-// need not wait for its leases.
+// TestClusterHostLimitOfTheDead kills a node that held all connections to a host. Its transfers
+// need not wait for its leases to expire.
 func TestClusterHostLimitOfTheDead(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections, cfg.Slots = 4, 32 }
@@ -686,7 +687,8 @@ func TestClusterHostLimitOfTheDead(t *testing.T) {
 	})
 }
 
-// TestClusterRetryAfter: a host asks one node for no requests, and all nodes stop sending some.
+// TestClusterRetryAfter checks that all nodes stop sending requests when a host sends Retry-After
+// to one node.
 func TestClusterRetryAfter(t *testing.T) {
 	inCluster(t, 4, 3, func(c *testCluster) {
 		var refused atomic.Int32

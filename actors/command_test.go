@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// phases brings a transfer "a" into each phase that lasts.
+// phases has the functions that bring a transfer "a" into each lasting phase.
 var phases = map[transfer.Phase]func(b *bubble, sys *actors.System){
 	transfer.PhaseIdle: func(b *bubble, sys *actors.System) { b.create(sys, b.spec("a"), false) },
 	transfer.PhaseQueued: func(b *bubble, sys *actors.System) {
@@ -80,8 +80,8 @@ func inPhase(t *testing.T, phase transfer.Phase, test func(b *bubble, sys *actor
 	})
 }
 
-// TestCommandsInEachPhase gives every command in every phase: it is carried out,
-// changes nothing, or is refused as a conflict.
+// TestCommandsInEachPhase sends every command in every phase. A command is executed, changes
+// nothing, or is rejected as a conflict.
 func TestCommandsInEachPhase(t *testing.T) {
 	const conflict = "conflict"
 	rate := int64(4096)
@@ -89,7 +89,7 @@ func TestCommandsInEachPhase(t *testing.T) {
 		"start": transfer.Start{}, "pause": transfer.Pause{}, "resume": transfer.Resume{}, "cancel": transfer.Cancel{},
 		"retry": transfer.Retry{}, "update": transfer.Update{RateLimit: &rate}, "acknowledge": transfer.Acknowledge{},
 	}
-	// What the transfer is right after the command.
+	// The state of the transfer right after the command.
 	outcomes := map[transfer.Phase]map[string]string{
 		transfer.PhaseIdle:       {"start": "RUNNING", "pause": conflict, "resume": conflict, "cancel": "CANCELED", "retry": conflict, "update": "IDLE", "acknowledge": conflict},
 		transfer.PhaseQueued:     {"start": "QUEUED", "pause": "PAUSED", "resume": "QUEUED", "cancel": "CANCELED", "retry": "QUEUED", "update": "QUEUED", "acknowledge": conflict},
@@ -219,7 +219,7 @@ func TestEndIsRecordedFirst(t *testing.T) {
 	})
 }
 
-// TestETags lets commands through that name the current one only.
+// TestETags checks that a command is accepted only with the current ETag.
 func TestETags(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
@@ -263,8 +263,8 @@ func TestCreateAgain(t *testing.T) {
 	}
 }
 
-// TestCreateAtOnce creates one id from many callers at the same moment: one of
-// them has created it.
+// TestCreateAtOnce creates one id from many callers concurrently. Exactly one caller creates the
+// transfer.
 func TestCreateAtOnce(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
@@ -291,8 +291,8 @@ func TestCreateAtOnce(t *testing.T) {
 	})
 }
 
-// TestDestinations: destinations are refused that exist, that another live transfer writes to, or
-// that have no store.
+// TestDestinations checks that a destination is rejected if it exists, is being written by another
+// live transfer, or has no store.
 func TestDestinations(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		sys := b.node()
@@ -328,8 +328,8 @@ func TestDestinationFreeAtTheEnd(t *testing.T) {
 	})
 }
 
-// TestDestinationOfAnotherNode has a create come to a node that does not have its
-// shard, as happens while shards move: it holds no destination there.
+// TestDestinationOfAnotherNode sends a create request to a node that does not own the shard, as
+// happens while shards move. The request reserves no destination on that node.
 func TestDestinationOfAnotherNode(t *testing.T) {
 	inCluster(t, 1, 2, func(c *testCluster) {
 		same := func(s *request.Spec) { s.Destination, s.IfExists = dest("shared"), request.IfExistsOverwrite }
@@ -350,7 +350,7 @@ func TestDestinationOfAnotherNode(t *testing.T) {
 	})
 }
 
-// TestDeleteReplyLost loses the answer to a deletion on another node: the second attempt finds no
+// TestDeleteReplyLost loses the response to a deletion on another node. The second attempt finds no
 // transfer, and succeeds.
 func TestDeleteReplyLost(t *testing.T) {
 	inCluster(t, 1, 2, func(c *testCluster) {
@@ -395,7 +395,7 @@ func TestRetryOfABusyDestination(t *testing.T) {
 	})
 }
 
-// TestNotFound answers for ids that nobody has created.
+// TestNotFound requests ids that were never created.
 func TestNotFound(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()

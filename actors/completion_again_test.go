@@ -25,9 +25,9 @@ func (c *testCluster) replace(id string) {
 	}
 }
 
-// TestCompletionEveryNight has a group of one name fire night after night, replaced or
-// removed and made anew. Each firing is an event of its own about its own members, which
-// may have been downloaded before.
+// TestCompletionEveryNight fires a group with the same name every night, after replacing it or
+// deleting and recreating it. Each firing is a separate event about its own members, which may have
+// been downloaded before.
 func TestCompletionEveryNight(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		for night := range 4 {
@@ -71,8 +71,8 @@ func TestCompletionEveryNight(t *testing.T) {
 	})
 }
 
-// TestCompletionAgainTooEarly refuses to replace a group that still waits for a member,
-// and says of one that is over how to go on.
+// TestCompletionAgainTooEarly checks that a group that still waits for a member cannot be replaced,
+// and that the error for an ended group explains how to proceed.
 func TestCompletionAgainTooEarly(t *testing.T) {
 	inCluster(t, 4, 1, func(c *testCluster) {
 		c.slow()
@@ -99,8 +99,8 @@ func (c *testCluster) replacePlain(id string) {
 	}
 }
 
-// TestCompletionForgetsMembers deletes a group of an older version while the store refuses
-// to delete its markers: the next one of its name has its own members only.
+// TestCompletionForgetsMembers deletes a group of an older version while the store refuses to
+// delete its markers. The next group with that name has only its own members.
 func TestCompletionForgetsMembers(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestCompletionStaysDeleted asks a group for something while it is being removed: it
-// does not come back.
+// TestCompletionStaysDeleted checks that a request to a group that is being deleted does not bring
+// the group back.
 func TestCompletionStaysDeleted(t *testing.T) {
 	for _, what := range []string{"enable", "delete", "join", "create"} {
 		t.Run(what, func(t *testing.T) {

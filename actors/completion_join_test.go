@@ -16,9 +16,9 @@ import (
 	"godwit/transfer/completion"
 )
 
-// TestCompletionJoinsTogether has many transfers join at once while each write takes a
-// while, and kills the group's node then, and the next ones while they read who the members
-// are: few writes name all that were accepted.
+// TestCompletionJoinsTogether joins many transfers concurrently while writes are slow. It then
+// kills the group's node, and the next owners while they read the members. A few writes record all
+// accepted members.
 func TestCompletionJoinsTogether(t *testing.T) {
 	const members = 2500
 	inCluster(t, 1, 0, func(c *testCluster) {
@@ -58,8 +58,8 @@ func TestCompletionJoinsTogether(t *testing.T) {
 	})
 }
 
-// older makes the record of a completion group what an older version has written, with a
-// marker for each member.
+// older converts the record of a completion group to the format of an older version, with a marker
+// for each member.
 func (c *testCluster) older(id string) {
 	c.Helper()
 	key := record.Address{Kind: record.KindCompletion, ID: id}.Key()
@@ -94,8 +94,8 @@ func (c *testCluster) older(id string) {
 	}
 }
 
-// TestCompletionOfAnOlderVersion goes on with an open group whose members have markers:
-// they are read once.
+// TestCompletionOfAnOlderVersion resumes an open group whose members have markers. The markers are
+// read once.
 func TestCompletionOfAnOlderVersion(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()

@@ -31,7 +31,7 @@ type receiver struct {
 	mu         sync.Mutex
 	deliveries []webhook.Delivery
 	writes     []storagetest.Call
-	// answer returns the answer to the n-th delivery, from 1 on; nil accepts all.
+	// answer returns the response to the n-th delivery, counted from 1; nil accepts all.
 	answer func(n int) (webhook.Answer, error)
 }
 
@@ -45,7 +45,7 @@ func (r *receiver) deliver(_ context.Context, d webhook.Delivery) (webhook.Answe
 	return webhook.Answer{Status: 200}, nil
 }
 
-// ids are those of the deliveries, in order.
+// ids returns the ids of the deliveries, in order.
 func (r *receiver) ids() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -128,7 +128,7 @@ func (b *bubble) withReceiver() *receiver {
 	return r
 }
 
-// writesTo counts the writes of records whose keys end so.
+// writesTo counts the writes of records whose keys end with suffix.
 func (r *receiver) writesTo(suffix string) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -352,9 +352,9 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 	})
 }
 
-// TestCompletionKilledAtEachPoint kills the node that reaches one of the steps
-// between the last end and the delivered task: one decision, one id, never
-// before the group was enabled, never lost.
+// TestCompletionKilledAtEachPoint kills the node at each step between the last member's end and the
+// delivery of the task. There is one decision with one id, which is never made before the group is
+// enabled and is never lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
 	for _, point := range sets.Points() {
 		t.Run(point, func(t *testing.T) {
@@ -467,7 +467,8 @@ func TestCompletionWaitsCheaply(t *testing.T) {
 		settle(time.Hour)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		// Two other nodes, every 20 seconds, and a few of the group's own accord.
+		// Expect calls to two other nodes every 20 seconds, and a few that the group makes on its
+		// own.
 		if got := c.calls["census"] - before; got < 300 || got > 420 {
 			c.Errorf("%d calls in an hour", got)
 		}

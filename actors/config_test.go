@@ -7,8 +7,8 @@ import (
 	"godwit/actors/record"
 )
 
-// TestOnlyBriefNodesDeleteWhatIsOverdue at once: they are gone before any other time is
-// over.
+// TestOnlyBriefNodesDeleteWhatIsOverdue checks that only brief nodes delete overdue records
+// immediately, because they exit before any later deadline.
 func TestOnlyBriefNodesDeleteWhatIsOverdue(t *testing.T) {
 	const week = 7 * 24 * time.Hour
 	now := time.Now()

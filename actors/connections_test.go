@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestCoordinatorsThatDoNotAnswer has two nodes see each other and not get through, as when
-// one is of a version that leases no connections: transfers from hosts whose coordinator is the
-// other node are run all the same, also from more hosts than a node has slots.
+// TestCoordinatorsThatDoNotAnswer runs two nodes that see each other but cannot exchange requests,
+// as when one has a version that leases no connections. Transfers from hosts that the other node
+// coordinates still run, even from more hosts than a node has slots.
 func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
@@ -43,8 +43,8 @@ func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 	})
 }
 
-// TestDelayedHoldNoConnections has a transfer wait before it tries again: the only
-// connection to its host is of use to other nodes meanwhile.
+// TestDelayedHoldNoConnections checks that while a transfer waits for a retry, other nodes can use
+// the only connection to its host.
 func TestDelayedHoldNoConnections(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections = 1 }
@@ -62,7 +62,7 @@ func TestDelayedHoldNoConnections(t *testing.T) {
 		for wait := time.Duration(0); wait < 30*time.Second; wait = time.Until(c.get(c.any(0), "t000").State.NotBefore) {
 			settle(time.Second)
 		}
-		// Its node has the connection once more, for another transfer.
+		// The transfer's node holds the connection again, for another transfer.
 		at, other := c.get(c.any(0), "t000").Node, ""
 		for i := 1; other != at; i++ {
 			id := fmt.Sprintf("t%03d", i)

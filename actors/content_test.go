@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// describe wants to know what there is to read of transfer a.
+// describe returns the description of the content of transfer "a".
 func (b *bubble) describe(sys *actors.System) watch.Content {
 	b.Helper()
 	c, err := sys.Describe(b.Context(), "a", 0)
@@ -26,8 +26,8 @@ func (b *bubble) describe(sys *actors.System) watch.Content {
 	return c
 }
 
-// TestContentKeepsItsTag looks at a download from its first answer to its end, and
-// then at what somebody else put in the place of the result.
+// TestContentKeepsItsTag inspects a download from its first response to its end, and again after
+// another writer has replaced the result.
 func TestContentKeepsItsTag(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -54,8 +54,8 @@ func TestContentKeepsItsTag(t *testing.T) {
 	})
 }
 
-// TestContentOfPaused serves what is stored, and waits for the rest only as long as it
-// is told to.
+// TestContentOfPaused checks that a reader gets the stored bytes, and waits for the rest only until
+// its timeout.
 func TestContentOfPaused(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -92,8 +92,8 @@ func TestContentOfPaused(t *testing.T) {
 	})
 }
 
-// TestClusterContentOfPaused reads at another node, which looks again now and then: the
-// patience does not begin anew, and its end has one answer.
+// TestClusterContentOfPaused reads from a different node, which polls. Polling does not restart the
+// timeout, and the timeout always gives the same error.
 func TestClusterContentOfPaused(t *testing.T) {
 	inCluster(t, 8, 2, func(c *testCluster) {
 		c.create(c.any(0), c.spec("a"), false)
@@ -117,7 +117,7 @@ func TestClusterContentOfPaused(t *testing.T) {
 	})
 }
 
-// TestContentBeyondGaps reads what several connections have stored behind a gap.
+// TestContentBeyondGaps reads bytes that several connections have stored after a gap.
 func TestContentBeyondGaps(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		b.objects = actorstest.NewObjects(fileLimits())
@@ -190,8 +190,8 @@ func testRandomAccess(t *testing.T, limits storage.Limits) {
 	})
 }
 
-// TestReadAtOnce reads the end of a download that was created just now: the source is
-// asked what it has, and then for the bytes.
+// TestReadAtOnce reads the end of a download that was just created. The source is first asked for a
+// description, and then for the bytes.
 func TestReadAtOnce(t *testing.T) {
 	inBubble(t, 64, func(b *bubble) {
 		const latency = 50 * time.Millisecond
@@ -213,8 +213,8 @@ func TestReadAtOnce(t *testing.T) {
 	})
 }
 
-// TestContentChangesUnderReader replaces what the source has while somebody reads: the reading breaks
-// off and says why, and the next one gets the new content.
+// TestContentChangesUnderReader changes the source during a read. The read aborts with the reason,
+// and the next read gets the new content.
 func TestContentChangesUnderReader(t *testing.T) {
 	for name, limits := range map[string]storage.Limits{"file": fileLimits(), "S3": s3Limits()} {
 		t.Run(name, func(t *testing.T) {
@@ -246,8 +246,8 @@ func TestContentChangesUnderReader(t *testing.T) {
 	}
 }
 
-// TestClusterRandomAccess reads at the node that does not fetch, before and after the one
-// that does was killed.
+// TestClusterRandomAccess reads from the node that is not fetching, before and after the fetching
+// node is killed.
 func TestClusterRandomAccess(t *testing.T) {
 	t.Run("file", func(t *testing.T) { testClusterRandomAccess(t, fileLimits()) })
 	t.Run("S3", func(t *testing.T) { testClusterRandomAccess(t, s3Limits()) })

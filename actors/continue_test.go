@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A source that cannot resume continues the file of another program with a single response.
+// With a source that cannot resume, another program's partial file is completed from a single
+// response.
 func TestContinueWithOneResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer actorstest.Answer

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/group"
 )
 
-// TestExplainDelayed asks about a member of a group that tries again later: it has no turn,
-// but that is not what it waits for.
+// TestExplainDelayed explains a group member that waits for a retry. The member has no turn, but
+// that is not the reason for its wait.
 func TestExplainDelayed(t *testing.T) {
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -27,8 +27,7 @@ func TestExplainDelayed(t *testing.T) {
 	})
 }
 
-// TestExplainUnconfirmed asks about a transfer whose completion group cannot write down that
-// it counts it.
+// TestExplainUnconfirmed explains a transfer whose completion group cannot record its membership.
 func TestExplainUnconfirmed(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var away atomic.Bool

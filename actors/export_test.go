@@ -20,7 +20,8 @@ func (s *System) Crash(name string) {
 	s.actors.Root.Send(s.actors.NewLocalPID(name), message)
 }
 
-// CreateLocally creates a transfer as if another node had sent it here, whoever has the shard.
+// CreateLocally creates a transfer as if another node had sent it here, regardless of which node
+// owns the shard.
 func (s *System) CreateLocally(ctx context.Context, spec request.Spec) error {
 	if res := s.local(ctx, s.newTransfer(spec, true)); res.Err != nil {
 		return res.Err

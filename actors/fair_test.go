@@ -62,8 +62,8 @@ func inShared(t *testing.T, nodes, connections int, duration time.Duration, test
 	})
 }
 
-// next returns the spec of a new download of a namespace. With a node, its shard is on that one of three
-// nodes.
+// next returns the spec of a new download in a namespace. If node is set, the download's shard is
+// on that node of the three.
 func (c *sharedCluster) next(ns, node string) request.Spec {
 	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}}, record.Shards)
 	for {

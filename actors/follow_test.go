@@ -28,8 +28,8 @@ func (b *bubble) readAll(sys *actors.System, offset int64) ([]byte, error) {
 	return io.ReadAll(body)
 }
 
-// TestFollow opens a result while it grows, from several offsets, in stores that
-// can be read before publishing and in those that cannot.
+// TestFollow opens a growing result at several offsets, both in stores that can be read before
+// publishing and in stores that cannot.
 func TestFollow(t *testing.T) {
 	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		for _, offset := range []int64{0, 1, partSize, 3*partSize - 1, 8 * partSize} {
@@ -58,7 +58,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestFollowGrows delivers what is stored before the transfer has ended.
+// TestFollowGrows checks that stored bytes are delivered before the transfer has ended.
 func TestFollowGrows(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -83,8 +83,8 @@ func TestFollowGrows(t *testing.T) {
 	})
 }
 
-// TestFollowChangedContent fails once bytes were read that are not part of the
-// result any more.
+// TestFollowChangedContent checks that a read fails once it has returned bytes that are no longer
+// part of the result.
 func TestFollowChangedContent(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer {
@@ -102,7 +102,7 @@ func TestFollowChangedContent(t *testing.T) {
 	})
 }
 
-// TestFollowNoResult fails when there will be none.
+// TestFollowNoResult checks that a read fails if there will be no result.
 func TestFollowNoResult(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -127,8 +127,8 @@ func TestFollowNoResult(t *testing.T) {
 	})
 }
 
-// TestFollowBeyondTheEnd fails as soon as it is known that the result has no
-// such offset: at once, or when the source has told its size.
+// TestFollowBeyondTheEnd checks that a read fails as soon as the offset is known to be beyond the
+// end: immediately, or when the source has reported its size.
 func TestFollowBeyondTheEnd(t *testing.T) {
 	const size = 8 * partSize
 	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/group"
 )
 
-// TestGroupEnteredRunning moves a transfer that runs into a serialized group in which
-// another one runs: the group stops one of them.
+// TestGroupEnteredRunning moves a running transfer into a serialized group that already has a
+// running member. The group stops one of them.
 func TestGroupEnteredRunning(t *testing.T) {
 	for _, from := range []string{"", "q"} {
 		t.Run(fmt.Sprint("from ", from), func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/group"
 )
 
-// TestGroupStaysDeleted deletes a group whose last member has ended before the group
-// hears of that: late news does not bring the group back.
+// TestGroupStaysDeleted deletes a group before it learns that its last member has ended. The late
+// report does not bring the group back.
 func TestGroupStaysDeleted(t *testing.T) {
 	for i := range 6 {
 		name := fmt.Sprint("q", i)

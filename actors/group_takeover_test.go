@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/group"
 )
 
-// TestGroupMemberGoesOn kills a node that has groups and runs members of them, while
-// nobody can count members, as when shards move: what ran there goes on all the same.
+// TestGroupMemberGoesOn kills a node that owns groups and runs some of their members, while members
+// cannot be counted, as when shards move. The members that ran on that node still resume.
 func TestGroupMemberGoesOn(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.HostConnections = 300 }
@@ -41,8 +41,8 @@ func TestGroupMemberGoesOn(t *testing.T) {
 	})
 }
 
-// TestGroupTurnHeldUntilRecorded has a member wait for its next try while its record still
-// says that it runs: whoever takes it over would go on with it, so nobody else may run.
+// TestGroupTurnHeldUntilRecorded makes a member wait for a retry while its record still shows it as
+// running. A new owner would resume that member, so no other member may run.
 func TestGroupTurnHeldUntilRecorded(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
 		var away atomic.Bool

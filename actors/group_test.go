@@ -60,7 +60,7 @@ func (c *testCluster) queueUp(n int, change ...func(*request.Spec)) []string {
 	return ids
 }
 
-// running are those of the transfers that run.
+// running returns the ids of the running transfers.
 func (c *testCluster) running(ids []string) []string {
 	c.Helper()
 	var out []string
@@ -72,7 +72,7 @@ func (c *testCluster) running(ids []string) []string {
 	return out
 }
 
-// ends are the transfers in the order in which they ended.
+// ends returns the transfers in the order in which they ended.
 func (c *testCluster) ends(ids []string) []string {
 	c.Helper()
 	at := map[string]time.Time{}
@@ -138,7 +138,7 @@ func TestGroupLimit(t *testing.T) {
 	})
 }
 
-// TestGroupUpsert has a transfer name a group that nobody has made.
+// TestGroupUpsert creates a transfer in a group that does not exist yet.
 func TestGroupUpsert(t *testing.T) {
 	inCluster(t, 1, 3, func(c *testCluster) {
 		ids := c.queueUp(3, ofGroup("new"))

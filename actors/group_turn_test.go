@@ -27,9 +27,9 @@ func TestGroupPassesConnections(t *testing.T) {
 	})
 }
 
-// TestGroupCountsSoon kills a node under a serialized group while another has not
-// heard of it, which may be the one that gives turns: once it has, nobody waits
-// for the next regular look at the members.
+// TestGroupCountsSoon kills a node under a serialized group while another node, possibly the one
+// that grants turns, is unaware of the death. Once that node learns of it, no member waits for the
+// next regular count.
 func TestGroupCountsSoon(t *testing.T) {
 	for i := range 9 {
 		killed, blind := fmt.Sprintf("n%d", i/3+1), fmt.Sprintf("n%d", i%3+1)
@@ -55,9 +55,8 @@ func TestGroupCountsSoon(t *testing.T) {
 	}
 }
 
-// TestGroupTurnLost kills the owner of a transfer that has taken its turn and could
-// not say so. Its next owner gets the turn, and not only when the group looks at
-// its members the next time.
+// TestGroupTurnLost kills the owner of a transfer that has taken its turn but could not report
+// that. The next owner gets the turn without waiting for the group's next count of members.
 func TestGroupTurnLost(t *testing.T) {
 	for strike := range 7 {
 		t.Run(fmt.Sprint(strike), func(t *testing.T) {
@@ -97,9 +96,9 @@ func TestGroupTurnLost(t *testing.T) {
 	}
 }
 
-// TestGroupPauseMessages pauses a group in which every member has a turn: each is asked about
-// once to give it back, not once for each answer of another member, and none
-// starts in place of those that stop.
+// TestGroupPauseMessages pauses a group in which every member has a turn. Each member gets about
+// one request to return its turn, rather than one per response of another member. No member starts
+// in place of those that stop.
 func TestGroupPauseMessages(t *testing.T) {
 	inCluster(t, 30, 3, func(c *testCluster) {
 		const members = 150

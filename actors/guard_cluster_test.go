@@ -10,9 +10,9 @@ import (
 	"godwit/transfer/task"
 )
 
-// TestPausedAttempt has a node stand still between the record of an attempt and
-// the delivery, until its lease is revoked and written anew. Its next incarnation makes the
-// delivery meanwhile: what the earlier one had begun is not carried out any more.
+// TestPausedAttempt freezes a node between recording an attempt and delivering it, until its lease
+// is revoked and rewritten. The next incarnation makes the delivery meanwhile, and the earlier
+// incarnation's attempt is never executed.
 func TestPausedAttempt(t *testing.T) {
 	var paused atomic.Bool
 	var revoke func()

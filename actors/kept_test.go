@@ -10,10 +10,9 @@ import (
 	"godwit/transfer"
 )
 
-// TestClusterMeets has two nodes accept transfers for all shards before they know of
-// each other, as when all are started at once, or after a cut that was longer than
-// dead members are remembered: what each has accepted for the shards of the other is
-// run when they have met.
+// TestClusterMeets lets two nodes accept transfers for all shards before they know each other. That
+// happens when all nodes start together, or after a partition that outlasts the retention of dead
+// members. Once they meet, the transfers that each accepted for the other's shards run.
 func TestClusterMeets(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }
@@ -47,9 +46,9 @@ func TestClusterMeets(t *testing.T) {
 	})
 }
 
-// TestClusterOverlookedRunsOnce has a node run transfers from shards of another that
-// it takes for dead, although it had let go of them before: that other one does not
-// run them as well when somebody asks it for them.
+// TestClusterOverlookedRunsOnce makes a node run transfers from shards that it had released to
+// another node, which it considers dead. The other node does not also run these transfers when it
+// gets a request for them.
 func TestClusterOverlookedRunsOnce(t *testing.T) {
 	inCluster(t, 20, 0, func(c *testCluster) {
 		c.start("n2")
@@ -80,9 +79,9 @@ func TestClusterOverlookedRunsOnce(t *testing.T) {
 	})
 }
 
-// TestClusterOverlookedTakesOnce has a node take what another one runs, which it takes
-// for dead, where the store refuses stale owners: the other one does not take it back
-// before they see each other.
+// TestClusterOverlookedTakesOnce makes a node take over the running transfers of a node that it
+// considers dead, with a store that rejects stale owners. The other node does not take them back
+// before the two see each other.
 func TestClusterOverlookedTakesOnce(t *testing.T) {
 	inCluster(t, 30, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())

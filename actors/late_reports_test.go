@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// slowMessages has actors take 0.1 s for each message of some types.
+// slowMessages makes actors take 0.1 s for each message of some types.
 type slowMessages struct {
 	slog.Handler
 	types []string
@@ -41,8 +41,8 @@ func (h slowMessages) Handle(ctx context.Context, r slog.Record) error {
 	return nil
 }
 
-// TestListsShowAnsweredCommands lists transfers by status right after a command was answered,
-// from a shard that is late with what its transfers report.
+// TestListsShowAnsweredCommands lists transfers by status right after a command has returned, while
+// the shard lags behind the reports of its transfers.
 func TestListsShowAnsweredCommands(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) {
@@ -77,8 +77,8 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 	})
 }
 
-// TestDestinationFreeAfterRead asks for a transfer before it runs, and gets to read its record
-// when that has its end, of which the shard has not heard: who is told of the end can write to
+// TestDestinationFreeAfterRead requests a transfer before it runs, but delays the read until the
+// record shows an end that the shard does not know of yet. A client that sees the end can write to
 // the same destination.
 func TestDestinationFreeAfterRead(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {

@@ -37,8 +37,8 @@ func (c *testCluster) revocations() (n int) {
 	return n
 }
 
-// TestIdleClusterOnlyReads: three idle nodes write nothing and stay within 40 reads per minute,
-// and a transfer still starts at once.
+// TestIdleClusterOnlyReads checks that three idle nodes write nothing and stay within 40 reads per
+// minute, and that a transfer still starts immediately.
 func TestIdleClusterOnlyReads(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var reads, others atomic.Int32
@@ -66,8 +66,8 @@ func TestIdleClusterOnlyReads(t *testing.T) {
 	})
 }
 
-// TestIdleNodes: an idle node that others cannot reach keeps its lease while it lives, and loses it
-// as soon as a working node would when it has died.
+// TestIdleNodes checks that an unreachable idle node keeps its lease while it is alive. After its
+// death, it loses the lease as quickly as a working node would.
 func TestIdleNodes(t *testing.T) {
 	inCluster(t, 1, 3, func(c *testCluster) {
 		settle(time.Minute)

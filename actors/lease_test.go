@@ -74,8 +74,8 @@ func TestLeaseNotRenewable(t *testing.T) {
 	})
 }
 
-// TestLooksWhileReloading asks a node that reads its records again after its lease was
-// revoked: what it has not read yet is neither unknown nor left out.
+// TestLooksWhileReloading queries a node that reloads its records after its lease was revoked.
+// Records that are not read yet are neither reported as unknown nor omitted.
 func TestLooksWhileReloading(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var slow atomic.Bool
@@ -112,8 +112,8 @@ func TestLooksWhileReloading(t *testing.T) {
 	})
 }
 
-// TestLeaseWriteLost has one write of the lease get no answer for as long as a store may
-// take: the next try is made beside it, and nothing stops.
+// TestLeaseWriteLost leaves one lease write without a response for as long as a store may take. The
+// next attempt runs in parallel, and nothing stops.
 func TestLeaseWriteLost(t *testing.T) {
 	for name, fault := range map[string]storagetest.Fault{
 		"before it arrived": {Kind: storage.ErrUnknown, Delay: 8 * time.Second},
@@ -141,8 +141,8 @@ func TestLeaseWriteLost(t *testing.T) {
 	}
 }
 
-// TestLeaseRegainedOnce has the store hold back the lease for so long that another node revokes it.
-// When the store responds again, the node starts one new incarnation.
+// TestLeaseRegainedOnce delays lease writes until another node revokes the lease. When the store
+// responds again, the node starts one new incarnation.
 func TestLeaseRegainedOnce(t *testing.T) {
 	inBubble(t, 60, func(b *bubble) {
 		var away atomic.Bool
@@ -176,8 +176,8 @@ func TestLeaseRegainedOnce(t *testing.T) {
 	})
 }
 
-// TestLeaseTaken starts a second process under the same name: the first one
-// ends, and says why.
+// TestLeaseTaken starts a second process under the same name. The first process stops and reports
+// the reason.
 func TestLeaseTaken(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		first := b.node()
@@ -207,8 +207,8 @@ func TestLeaseTaken(t *testing.T) {
 	})
 }
 
-// TestLeaseTakenWhileStopping stops a node whose lease another process has taken
-// a moment ago: it finds out only when it wants to release it.
+// TestLeaseTakenWhileStopping stops a node whose lease another process has just taken. The node
+// notices only when it releases the lease.
 func TestLeaseTakenWhileStopping(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		first := b.node()
@@ -221,8 +221,8 @@ func TestLeaseTakenWhileStopping(t *testing.T) {
 	})
 }
 
-// TestLeaseReplyLost loses replies to renewals, so that the node does not know
-// its own lease: it looks, and stays.
+// TestLeaseReplyLost loses the responses to renewals, so that the node does not know the state of
+// its lease. The node reads the lease and keeps running.
 func TestLeaseReplyLost(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		var lost atomic.Int32
@@ -374,7 +374,7 @@ func TestStopTwice(t *testing.T) {
 	})
 }
 
-// TestStartGivesUp ends with the context when the store does not answer.
+// TestStartGivesUp checks that Start ends with its context if the store does not respond.
 func TestStartGivesUp(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.hook = func(c storagetest.Call) storagetest.Fault {

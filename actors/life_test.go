@@ -29,8 +29,9 @@ func TestLife(t *testing.T) {
 	})
 }
 
-// TestUnattendedWhilePublishing: a transfer whose command has ended while its result was being
-// published is shown as paused like any other, so that a command that follows it resumes it.
+// TestUnattendedWhilePublishing ends a transfer's command while the result is being published. The
+// transfer is shown as paused like any other, so that a command that follows the transfer resumes
+// it.
 func TestUnattendedWhilePublishing(t *testing.T) {
 	for _, parts := range []int{1, 3} { // from memory, and from an upload
 		inBubble(t, parts, func(b *bubble) {

@@ -16,8 +16,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// withLink has the nodes of a test use one link, or none without a timetable, of which each life knows only what is
-// recorded. It returns the links of the last one.
+// withLink makes the nodes of a test use one link, or none if there is no timetable. Each process
+// knows only the recorded state of the link. The returned function returns the links of the latest
+// process.
 func (b *bubble) withLink(l link.Link, timetable string) func() *admission.Links {
 	b.Helper()
 	var links *admission.Links
@@ -45,7 +46,7 @@ func (b *bubble) setLink(links *admission.Links, l link.Link, timetable string) 
 	links.Set(admission.LinksConfig{Links: []*link.Link{&l}})
 }
 
-// waits wants a transfer to wait for one reason.
+// waits checks that a transfer waits for the given reason only.
 func (b *bubble) waits(sys *actors.System, id string, reason transfer.PauseReason, words string) transfer.State {
 	b.Helper()
 	s := b.want(sys, id, transfer.PhasePaused).State
@@ -59,8 +60,8 @@ func (b *bubble) waits(sys *actors.System, id string, reason transfer.PauseReaso
 	return s
 }
 
-// TestWindow closes a link under a transfer, and opens it: the first byte comes within a
-// second, over a death of the node as well.
+// TestWindow closes a transfer's link and opens it again. The first byte arrives within a second,
+// even if the node dies in between.
 func TestWindow(t *testing.T) {
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -95,7 +96,7 @@ func TestWindow(t *testing.T) {
 	}
 }
 
-// TestCostPolicy has transfers wait for another policy, another link and a user.
+// TestCostPolicy makes transfers wait for a different policy, a different link and a user.
 func TestCostPolicy(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		links := b.withLink(link.Link{Class: link.Metered}, "off")
@@ -127,8 +128,8 @@ func TestCostPolicy(t *testing.T) {
 	})
 }
 
-// TestNextNodeMayTake has transfers wait for what only their node lacks, and gives them to
-// another one: what may run there does, and the rest is left alone.
+// TestNextNodeMayTake makes transfers wait for a resource that only their node lacks, and moves
+// them to another node. Transfers that may run there start, and the rest are unchanged.
 func TestNextNodeMayTake(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "off")
@@ -150,8 +151,8 @@ func TestNextNodeMayTake(t *testing.T) {
 	})
 }
 
-// TestBudget uses up what a day allows with ten transfers and a node that is killed
-// twice: no more is moved than what was in flight then. The rest comes on the next day.
+// TestBudget exhausts a daily budget with ten transfers on a node that is killed twice. The budget
+// is exceeded by at most the bytes in flight at the kills. The rest is transferred on the next day.
 func TestBudget(t *testing.T) {
 	inBubble(t, 32, func(b *bubble) {
 		const budget, inFlight = 8 << 20, 10 * partSize
@@ -214,9 +215,9 @@ func TestStartTime(t *testing.T) {
 	})
 }
 
-// TestClockJumps puts the clock forward and back at half past midnight, while transfers wait
-// for two o'clock: one is to start then, and the other one's link opens then every day. They go
-// on when the clock shows it.
+// TestClockJumps sets the clock forward and back at 00:30, while two transfers wait for 02:00. One
+// has that start time, and the other's link opens then every day. Both resume when the clock shows
+// 02:00.
 func TestClockJumps(t *testing.T) {
 	const soon = 5 * time.Second // a jump is noticed within that time
 	for name, tt := range map[string]struct{ jump, start, link time.Duration }{
@@ -251,7 +252,7 @@ func TestClockJumps(t *testing.T) {
 	}
 }
 
-// TestOpenedLink opens a link for an hour: what waits runs, and waits again afterwards.
+// TestOpenedLink opens a link for an hour. Waiting transfers run, and wait again afterwards.
 func TestOpenedLink(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.withLink(link.Link{Class: link.Expensive}, "00:00,0")
@@ -280,8 +281,8 @@ func TestOpenedLink(t *testing.T) {
 	})
 }
 
-// TestClusterSharesALink has three nodes use one link, and kills one of them: in any ten
-// seconds as much is moved as the link allows, within 5 %.
+// TestClusterSharesALink runs three nodes on one link, and kills one of them. In any ten seconds,
+// the throughput is within 5 % of the link's limit.
 func TestClusterSharesALink(t *testing.T) {
 	for _, killed := range []string{"n1", "n2", "n3"} { // one of them shares out the link
 		t.Run(killed, func(t *testing.T) { shareALink(t, killed) })

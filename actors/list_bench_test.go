@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// BenchmarkList reads pages of 100 among 1,000 and 100,000 transfers that rest: what a
-// page costs must not depend on how many there are.
+// BenchmarkList reads pages of 100 from 1,000 and 100,000 idle transfers. The cost of a page must
+// not depend on the total.
 func BenchmarkList(b *testing.B) {
 	for _, many := range []int{1000, 100_000} {
 		sys := startWithIdleTransfers(b, many)
@@ -48,8 +48,8 @@ func BenchmarkList(b *testing.B) {
 	}
 }
 
-// startWithIdleTransfers starts a node with so many transfers, none of which runs. The last 200
-// have a label.
+// startWithIdleTransfers starts a node with the given number of idle transfers. The last 200 have a
+// label.
 func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 	b.Helper()
 	records, err := recordlog.Open(b.TempDir())
@@ -88,7 +88,7 @@ func startWithIdleTransfers(b *testing.B, many int) *actors.System {
 	return sys
 }
 
-// BenchmarkMemory says how many bytes of memory a transfer takes that rests.
+// BenchmarkMemory reports the bytes of memory per idle transfer.
 func BenchmarkMemory(b *testing.B) {
 	const many = 50_000
 	for b.Loop() {

@@ -8,8 +8,8 @@ import (
 	"godwit/actors/record"
 )
 
-// listed reads a list page by page, which has to be these transfers in this order. No page
-// may take much longer than another node has time to answer.
+// listed reads a list page by page, and checks that it has the wanted transfers in order. No page
+// may take much longer than the timeout for another node's response.
 func (c *testCluster) listed(sys *actors.System, want []string, q actors.Query) map[string]*record.Snapshot {
 	c.Helper()
 	var got []string

@@ -16,9 +16,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestPagesWhileThingsChange reads a list page by page while transfers are
-// created, run and end: whatever was there all the time comes exactly once, in
-// order of creation.
+// TestPagesWhileThingsChange reads a list page by page while transfers are created, run and end.
+// Each transfer that existed throughout appears exactly once, in order of creation.
 func TestPagesWhileThingsChange(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
@@ -26,7 +25,7 @@ func TestPagesWhileThingsChange(t *testing.T) {
 		sys := b.node()
 		ids := make([]string, 60)
 		for i := range ids {
-			// Ids in another order than creation.
+			// The order of the ids differs from the order of creation.
 			ids[i] = fmt.Sprintf("t%03d", (i*37)%100)
 			b.create(sys, b.spec(ids[i]), true)
 			settle(time.Millisecond)
@@ -58,7 +57,8 @@ func TestPagesWhileThingsChange(t *testing.T) {
 	})
 }
 
-// TestListByDestination finds all that went to a place, until it is deleted.
+// TestListByDestination checks that a list by destination finds each transfer to that destination
+// until it is deleted.
 func TestListByDestination(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
@@ -143,7 +143,7 @@ func TestFilters(t *testing.T) {
 	})
 }
 
-// TestListAfterRestart gives the same list.
+// TestListAfterRestart checks that a list is the same after a restart.
 func TestListAfterRestart(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
@@ -193,8 +193,8 @@ func TestWatchCoalesces(t *testing.T) {
 	})
 }
 
-// TestWatchShowsProgress follows a running transfer: bytes grow, and what was
-// received never falls.
+// TestWatchShowsProgress follows a running transfer. The byte counts grow, and the received count
+// never decreases.
 func TestWatchShowsProgress(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -227,7 +227,8 @@ func TestWatchShowsProgress(t *testing.T) {
 	})
 }
 
-// TestWatchAll delivers what is there and then whatever changes, without an end.
+// TestWatchAll checks that a watch delivers the existing transfers and then every change,
+// indefinitely.
 func TestWatchAll(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()

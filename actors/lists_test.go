@@ -26,8 +26,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// cluster has this node, with the shards below half, and another node with the rest that may not
-// answer.
+// cluster consists of this node, which owns the lower half of the shards, and another node that
+// owns the rest and may not respond.
 type cluster struct {
 	here, there index.ShardSet
 	silent      bool
@@ -113,8 +113,8 @@ func all(t *testing.T, l *lister, q index.Query) (ids []string) {
 	}
 }
 
-// TestListFromRecords lists transfers of a node that does not answer, from a slow store, several
-// records at once. One record is invalid.
+// TestListFromRecords lists the transfers of an unresponsive node from a slow store, reading
+// several records concurrently. One record is invalid.
 func TestListFromRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		records := actorstest.Records()

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestPartsAreListedBeforeTheyAreSynced takes a download over. A sync has the store trust
-// all that it was told of, which a power loss may have taken.
+// TestPartsAreListedBeforeTheyAreSynced takes over a download. Syncing makes the store trust all
+// parts that were reported to it, although a power loss may have destroyed some.
 func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		var mu sync.Mutex

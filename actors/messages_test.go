@@ -13,8 +13,8 @@ import (
 	"godwit/transfer"
 )
 
-// messageLog counts the messages to actors, but for those by which the library starts and ends
-// them. What else is logged it passes on.
+// messageLog counts the messages to actors, except the library's start and stop messages. It
+// forwards all other log records.
 type messageLog struct {
 	slog.Handler
 	mu     sync.Mutex
@@ -56,8 +56,8 @@ func (l *messageLog) take() (sum int, counts map[string]int) {
 	return sum, counts
 }
 
-// TestMessagesOfADownload bounds what actors say to each other for a small file: 15 messages,
-// and one more if the connection is still being closed when its last part is stored.
+// TestMessagesOfADownload limits the messages between actors for a small file to 15, plus one if
+// the connection is still being closed when the last part is stored.
 func TestMessagesOfADownload(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		messages := countMessages(b)
@@ -73,8 +73,8 @@ func TestMessagesOfADownload(t *testing.T) {
 	})
 }
 
-// TestMessagesOfADeath does the same for the death of one of three nodes that ran one
-// transfer, until that runs again.
+// TestMessagesOfADeath limits the messages from the death of one of three nodes until that node's
+// only transfer runs again.
 func TestMessagesOfADeath(t *testing.T) {
 	inCluster(t, 8, 0, func(c *testCluster) {
 		messages := countMessages(c.bubble)

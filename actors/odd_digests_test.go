@@ -11,21 +11,20 @@ import (
 	"github.com/minio/crc64nvme"
 )
 
-// Parts in an object store cannot be read back: their digests are computed before they
-// are sent there.
+// Parts in an object store cannot be read back, so their digests are computed before they are
+// uploaded.
 func TestDigestsOfServersForAnObjectStore(t *testing.T) {
 	fetchFromOddServers(t, newWorld(t, "s3", 0), oddDigests())
 }
 
-// oddDigests are servers that send digests along, most of them of something else.
+// oddDigests returns servers that send digests, most of which are not digests of the content.
 func oddDigests() []oddServer {
 	const differs = "mismatch: the server reports"
 	wrong := md5.Sum([]byte("something else"))
 	right := md5.Sum(oddContent)
 	wrongMD5, rightMD5 := base64.StdEncoding.EncodeToString(wrong[:]), base64.StdEncoding.EncodeToString(right[:])
 	crc := base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, crc64nvme.Checksum(oddContent)))
-	// ranged serves ranges, once sends everything in one answer, endless does not say
-	// how much that is.
+	// ranged serves ranges, once sends everything in one response, and endless omits the length.
 	ranged := func(name, value string) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, r *http.Request) {
 			w.Header().Set(name, value)

@@ -42,8 +42,8 @@ type oddServer struct {
 	fallback transfer.FallbackKind
 }
 
-// TestOddServers fetches from servers that are wrong in one way each: the file is
-// right in the end, or the failure names the cause.
+// TestOddServers fetches from servers that each have one defect. Either the resulting file is
+// correct, or the failure names the cause.
 func TestOddServers(t *testing.T) {
 	servers := oddServers()
 	if len(servers) < 40 {
@@ -116,7 +116,7 @@ func oddServers() []oddServer {
 	return append(all, oddMessages()...)
 }
 
-// good answers as a correct server does.
+// good responds as a correct server does.
 func good(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("ETag", `"v1"`)
 	http.ServeContent(w, r, "", oddDate, bytes.NewReader(oddContent))
@@ -135,7 +135,7 @@ func asked(r *http.Request) (first, last int, ok bool) {
 	return first, last, true
 }
 
-// part answers with the bytes from first to last and this Content-Range.
+// part responds with the given status, Content-Range and body.
 func part(w http.ResponseWriter, status int, contentRange string, body []byte) {
 	w.Header().Set("ETag", `"v1"`)
 	if contentRange != "" {
@@ -157,7 +157,7 @@ func plainOnly(name string, ranged func(w http.ResponseWriter, first, last int))
 	}}
 }
 
-// cut answers as next does, but the connection breaks after so many bytes.
+// cut responds as next does, but breaks the connection after the given number of bytes.
 func cut(after int, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) { next(&cutWriter{w, after}, r) }
 }
@@ -177,8 +177,8 @@ func (c *cutWriter) Write(p []byte) (int, error) {
 	panic(http.ErrAbortHandler)
 }
 
-// second is a server whose first answer goes on only when further requests, made
-// while it was under way, were answered by the handler given.
+// second returns a server that holds its first response until the handler further has responded to
+// other requests made meanwhile.
 func second(name string, fallback transfer.FallbackKind, further http.HandlerFunc) oddServer {
 	refused := make(chan struct{})
 	var once sync.Once
@@ -292,9 +292,9 @@ func oddRanges() []oddServer {
 	return all
 }
 
-// oddVersions are servers that make it hard to tell versions of content apart.
+// oddVersions returns servers whose content versions are hard to distinguish.
 func oddVersions() []oddServer {
-	// dated serves the content with a date alone, and breaks off every answer.
+	// dated serves the content with only a date, and aborts every response.
 	dated := func(leavesOut func(r *http.Request) bool) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, r *http.Request) {
 			cut(100_000, func(w http.ResponseWriter, r *http.Request) {
@@ -354,7 +354,7 @@ func oddVersions() []oddServer {
 	}
 }
 
-// oddConnections are servers that have enough of one connection.
+// oddConnections returns servers that tolerate only one connection.
 func oddConnections() []oddServer {
 	all := []oddServer{
 		second("a further connection breaks", "", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }),
@@ -408,7 +408,7 @@ func oddStatuses() []oddServer {
 	return all
 }
 
-// oddMessages are servers that say things in ways of their own.
+// oddMessages returns servers that send nonstandard responses.
 func oddMessages() []oddServer {
 	redirect := func(location string) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, r *http.Request) {

@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/tree"
 )
 
-// byMinute returns a schedule whose rates follow each other by the minute, from now on.
+// byMinute returns a schedule that switches to the next rate every minute, starting now.
 func byMinute(rates ...string) (schedule string) {
 	for i, rate := range rates {
 		schedule += fmt.Sprintf("%s,%s ", time.Now().Add(time.Duration(i)*time.Minute).Format("15:04"), rate)

@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// explained wants a running transfer to be explained by words.
+// explained checks that the explanation of a running transfer contains the words.
 func (b *bubble) explained(sys *actors.System, id string, words ...string) {
 	b.Helper()
 	_, reasons, err := sys.Explain(b.Context(), id)
@@ -28,7 +28,7 @@ func (b *bubble) explained(sys *actors.System, id string, words ...string) {
 	}
 }
 
-// TestWhatLimitsADownload slows each of what the bytes pass down.
+// TestWhatLimitsADownload slows down each stage that the bytes pass through, in turn.
 func TestWhatLimitsADownload(t *testing.T) {
 	slow := func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: 8 << 10} }
 	for name, tc := range map[string]struct {

@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestPurgeInEachPhase deletes in each phase: what has ended is gone with all
-// that it kept, and its id is free; the rest is refused.
+// TestPurgeInEachPhase deletes a transfer in each phase. An ended transfer is removed with all its
+// data, and its id becomes free. In other phases the deletion is rejected.
 func TestPurgeInEachPhase(t *testing.T) {
 	for phase := range phases {
 		t.Run(string(phase), func(t *testing.T) {
@@ -75,8 +75,8 @@ func (b *bubble) failing(sys *actors.System) {
 	}
 }
 
-// TestPurgeRemovesKeptParts deletes a failed transfer while nothing can be
-// removed, kills the node, and lets the next one end it.
+// TestPurgeRemovesKeptParts deletes a failed transfer while nothing can be removed, kills the node,
+// and lets the next node finish the deletion.
 func TestPurgeRemovesKeptParts(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		var away atomic.Bool
@@ -103,8 +103,8 @@ func TestPurgeRemovesKeptParts(t *testing.T) {
 	})
 }
 
-// TestRetention keeps what has ended for as long as it should, over a restart,
-// and keeps what has not.
+// TestRetention checks that ended transfers are kept for the retention period, even across a
+// restart, and that unfinished transfers are not deleted.
 func TestRetention(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) {
@@ -137,7 +137,7 @@ func TestRetention(t *testing.T) {
 	})
 }
 
-// TestRetentionOfMany ends more in one moment than one sweep takes.
+// TestRetentionOfMany ends more transfers simultaneously than one sweep can delete.
 func TestRetentionOfMany(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) {
@@ -163,8 +163,8 @@ func TestRetentionOfMany(t *testing.T) {
 	})
 }
 
-// TestUnreadAreDeleted has a node for commands delete what an earlier one has left, although it
-// reads none of it when it starts.
+// TestUnreadAreDeleted checks that an on-demand node deletes the records of an earlier node,
+// although it reads none of them at its start.
 func TestUnreadAreDeleted(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		ended := &actors.Ended{}
@@ -196,8 +196,9 @@ func TestUnreadAreDeleted(t *testing.T) {
 	})
 }
 
-// TestStopDeletesExpired stops a node for commands before a shard sweeps: what has expired is gone, and
-// of a failed transfer its parts, too. A record stays that tells the version of a result.
+// TestStopDeletesExpired stops an on-demand node before a shard sweeps. Expired transfers are
+// deleted, including the parts of a failed transfer. A record that has the version of a result is
+// kept.
 func TestStopDeletesExpired(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		ended := &actors.Ended{}
@@ -254,7 +255,7 @@ func TestStopDeletesExpired(t *testing.T) {
 	})
 }
 
-// slowReads takes longer for a record than a node may take to answer.
+// slowReads takes longer to read a record than a node may take to respond.
 type slowReads struct{ storage.RecordStore }
 
 func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) {
@@ -262,7 +263,7 @@ func (r slowReads) Get(ctx context.Context, key string) (storage.Record, error) 
 	return r.RecordStore.Get(ctx, key)
 }
 
-// TestUnreadAreCounted has a node read what an earlier one has left only when somebody asks.
+// TestUnreadAreCounted checks that a node reads the records of an earlier node only on request.
 func TestUnreadAreCounted(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()
@@ -290,7 +291,7 @@ func TestUnreadAreCounted(t *testing.T) {
 	})
 }
 
-// TestAcknowledge takes note of an end once, and lists what was not noticed.
+// TestAcknowledge acknowledges an end once, and lists the unacknowledged transfers.
 func TestAcknowledge(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		sys := b.node()

@@ -134,8 +134,8 @@ func TestKillerKeepsItsData(t *testing.T) {
 	}
 }
 
-// TestKilledNodesQuarantineNothing: transfers that make no progress finish however often and at whatever
-// interval their node is killed.
+// TestKilledNodesQuarantineNothing checks that transfers without progress still finish, no matter
+// how often or at what interval their node is killed.
 func TestKilledNodesQuarantineNothing(t *testing.T) {
 	for _, interval := range []time.Duration{time.Millisecond, 4 * time.Second, 9900 * time.Millisecond, 13 * time.Second} {
 		t.Run(interval.String(), func(t *testing.T) {

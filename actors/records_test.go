@@ -154,9 +154,9 @@ func TestRecordOfAnotherNode(t *testing.T) {
 	})
 }
 
-// TestUnknownFieldsSurvive lets a record carry fields of a later version, in
-// the envelope and at each level of the body: after a whole life under this
-// version they are as they were, byte for byte.
+// TestUnknownFieldsSurvive adds fields of a later version to a record's envelope and to each level
+// of its body. After the transfer's whole lifecycle under this version, these fields are unchanged,
+// byte for byte.
 func TestUnknownFieldsSurvive(t *testing.T) {
 	inBubble(t, 3, func(b *bubble) {
 		sys := b.node()
@@ -194,8 +194,8 @@ func TestUnknownFieldsSurvive(t *testing.T) {
 	})
 }
 
-// TestFencedByARecord has another owner take a running transfer: this one stops
-// and changes nothing any more, neither record nor object.
+// TestFencedByARecord lets another owner take a running transfer. The old owner stops and changes
+// neither the record nor the object.
 func TestFencedByARecord(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }

@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A destination that cannot be written says why.
+// The error for an unwritable destination gives the reason.
 func TestRefusedDestinationsHaveCodesOfTheirOwn(t *testing.T) {
 	root := t.TempDir()
 	outside := t.TempDir()

@@ -9,8 +9,8 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// TestFewLists counts the lists that it takes to start a node, and to take over the
-// third of all shards that a dead one had: not one for each of them.
+// TestFewLists counts the list requests needed to start a node, and to take over a dead node's
+// third of the shards. There must not be one request per shard.
 func TestFewLists(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var lists atomic.Int32

@@ -10,8 +10,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// TestLifeOverNodes finds a transfer by one field in the log of both processes that
-// had it, and its wait for a slot counts from before the first one ended.
+// TestLifeOverNodes checks that one log field finds a transfer in the logs of both processes that
+// owned it. Its wait for a slot includes the time before the first process ended.
 func TestLifeOverNodes(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }
@@ -39,7 +39,7 @@ func TestLifeOverNodes(t *testing.T) {
 		if !strings.Contains(life[1], "reason=restart host=origin.example bytes=0") {
 			b.Errorf("%q", life[1])
 		}
-		// One goes on after 11 s, the other 20 s later; the first had stored nothing yet.
+		// One transfer resumes after 11 s, the other 20 s later; the first had stored nothing yet.
 		if got := b.meter.count("waited DEFAULT"); got < 40 || got > 45 {
 			b.Errorf("%d s in the queue", got)
 		}

@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestFindResult creates a transfer whose record has expired once more, with changes: only the same
-// request is completed by the result that is there.
+// TestFindResult recreates a transfer whose record has expired, with variations. Only an identical
+// request is completed by the existing result.
 func TestFindResult(t *testing.T) {
 	const from = "file:///sources/a"
 	derived := request.DeriveID("source", "destination")

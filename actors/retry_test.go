@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestBackoff lets a source fail for ever: the waits between tries are those of
-// transfer.Backoff, and the transfer fails when its budget is spent.
+// TestBackoff makes a source fail forever. The delays between attempts follow transfer.Backoff, and
+// the transfer fails when its retry budget is spent.
 func TestBackoff(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var tries []time.Time
@@ -38,8 +38,8 @@ func TestBackoff(t *testing.T) {
 	})
 }
 
-// TestRetryAfter leaves a host alone for as long as it asks, with all transfers,
-// while others run.
+// TestRetryAfter checks that all transfers avoid a host for as long as it requests, while transfers
+// from other hosts run.
 func TestRetryAfter(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		began := time.Now()
@@ -84,8 +84,8 @@ func TestRetryAfter(t *testing.T) {
 	})
 }
 
-// TestQueuedArePassive counts actors: what waits is none, what has ended
-// neither, and a command makes one for a moment.
+// TestQueuedArePassive counts actors. Waiting and ended transfers have no actor, except briefly for
+// a command.
 func TestQueuedArePassive(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Slots = 2 }
@@ -114,7 +114,7 @@ func TestQueuedArePassive(t *testing.T) {
 	})
 }
 
-// TestPriorities runs what is urgent first, and what is older first among equals.
+// TestPriorities checks that transfers run by priority, and by age within a priority.
 func TestPriorities(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var order []string
@@ -147,8 +147,8 @@ func TestPriorities(t *testing.T) {
 	})
 }
 
-// TestKill ends the process at many moments of a transfer: the next one goes on
-// from what is stored, and never from the start.
+// TestKill kills the process at many points of a transfer. The next process resumes from the stored
+// data, never from the start.
 func TestKill(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }
@@ -157,7 +157,8 @@ func TestKill(t *testing.T) {
 		b.create(sys, b.spec("a", one), true)
 		kills := 0
 		for ; kills < 100; kills++ {
-			// Long enough for a checkpoint: less than that may be lost.
+			// Wait long enough for a checkpoint, because progress since the last checkpoint may be
+			// lost.
 			settle(3700 * time.Millisecond)
 			if b.get(sys, "a").State.Phase.Terminal() {
 				break
@@ -173,14 +174,14 @@ func TestKill(t *testing.T) {
 		if got := b.objects.Commits(); got > 16 {
 			b.Errorf("%d parts were stored, want 16: the store lists what it has", got)
 		}
-		// Half a second for each kill, and what readers had ahead of it.
+		// Allow half a second of data for each kill, plus the bytes that were read ahead.
 		if extra := b.source.Served() - 16*partSize; extra > int64(kills)*partSize*6/10 {
 			b.Errorf("%d bytes were served again for %d kills", extra, kills)
 		}
 	})
 }
 
-// TestContentChanges while it is fetched, and again and again.
+// TestContentChanges changes the content during a download, once and then repeatedly.
 func TestContentChanges(t *testing.T) {
 	for name, test := range map[string]struct {
 		changes int

@@ -39,8 +39,8 @@ func limitedRate(int, backend.Request) actorstest.Answer {
 	return actorstest.Answer{Rate: 4 * partSize}
 }
 
-// served fails the test unless the source has served its content so often, and up to two
-// parts more to each of n transfers.
+// served fails the test unless the source has served its content the given number of times, plus at
+// most two parts for each of n transfers.
 func (b *bubble) served(times, n int64) {
 	b.Helper()
 	size, served := b.source.Content().Size, b.source.Served()
@@ -86,8 +86,8 @@ func TestShare(t *testing.T) {
 	}
 }
 
-// TestShareWithoutLeader takes the transfer that fetches for the others away from them:
-// another one goes on at once with what is there.
+// TestShareWithoutLeader removes the transfer that fetches for the others. Another transfer
+// immediately resumes from the available data.
 func TestShareWithoutLeader(t *testing.T) {
 	for name, end := range map[string]transfer.Event{
 		"canceled": transfer.Cancel{}, "paused": transfer.Pause{}, "slowed": transfer.Update{RateLimit: ref(int64(1 << 10))},
@@ -116,8 +116,8 @@ func TestShareWithoutLeader(t *testing.T) {
 
 func ref[T any](v T) *T { return &v }
 
-// TestShareChecksums gives one of the transfers a wrong checksum: it fails, after it has
-// fetched the content itself, and no other one does.
+// TestShareChecksums gives one of the transfers a wrong checksum. Only that transfer fails, after
+// fetching the content itself.
 func TestShareChecksums(t *testing.T) {
 	for _, wrong := range []string{"s0", "s2"} {
 		t.Run(wrong, func(t *testing.T) {
@@ -145,8 +145,8 @@ func TestShareChecksums(t *testing.T) {
 	}
 }
 
-// TestShareAmongWrongChecksums has most transfers of a URL expect something else than it has:
-// that fails no other one.
+// TestShareAmongWrongChecksums gives most transfers of a URL a wrong checksum. The other transfers
+// do not fail.
 func TestShareAmongWrongChecksums(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		b.source.Script = limitedRate
@@ -162,8 +162,8 @@ func TestShareAmongWrongChecksums(t *testing.T) {
 	})
 }
 
-// TestShareFilesAndS3 has a download to a file come after one to S3, which nobody can read
-// before it is complete, and another one to S3 after both.
+// TestShareFilesAndS3 starts a download to S3, which cannot be read before it is complete, then a
+// download to a file, and then another download to S3.
 func TestShareFilesAndS3(t *testing.T) {
 	inBubble(t, 32, func(b *bubble) {
 		b.source.Script = limitedRate
@@ -186,8 +186,8 @@ func TestShareFilesAndS3(t *testing.T) {
 	})
 }
 
-// TestShareChangedResult replaces the result at the moment when it is there: others do not
-// copy that.
+// TestShareChangedResult replaces the result as soon as it is published. The other transfers do not
+// copy the replacement.
 func TestShareChangedResult(t *testing.T) {
 	inBubble(t, 32, func(b *bubble) {
 		b.source.Script = limitedRate
@@ -201,8 +201,8 @@ func TestShareChangedResult(t *testing.T) {
 	})
 }
 
-// TestShareLittleMemory has transfers to S3 wait for one of them: they leave it the memory that
-// parts need.
+// TestShareLittleMemory makes transfers to S3 wait for a leading transfer. They leave the leader
+// the memory that its parts need.
 func TestShareLittleMemory(t *testing.T) {
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)
@@ -230,13 +230,13 @@ func TestShareLittleMemory(t *testing.T) {
 			t.Errorf("%s has other content", id)
 		}
 	}
-	// Sockets take some megabytes of an answer that is given up.
+	// Socket buffers hold some megabytes of an abandoned response.
 	if served := w.origin.PathBytes("/shared"); served > 3*size {
 		t.Errorf("%d bytes were served", served)
 	}
 }
 
-// TestShareNothing has transfers that must not have what others get.
+// TestShareNothing runs transfers that must not share content with others.
 func TestShareNothing(t *testing.T) {
 	for name, change := range map[string]func(*request.Spec){
 		"private header": func(s *request.Spec) { s.Headers = []remote.Header{{Name: "Authorization", Value: "Bearer a"}} },

@@ -12,7 +12,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// server is the store of a process whose settings lead to a site.
+// server is the store of a process whose settings select an S3 server.
 type server struct {
 	storage.ObjectStore
 	site  string
@@ -22,9 +22,9 @@ type server struct {
 func (s server) Site() string                       { return s.site }
 func (s server) At(site string) storage.ObjectStore { return s.sites[site] }
 
-// A command without the settings goes on where the transfer was begun, and asks nobody
-// else: there is no store at that site here. One that names another server means another
-// destination.
+// A command without S3 settings resumes at the server where the transfer began, and contacts no
+// other server; this test has no store at that site. A command that names a different server has a
+// different destination.
 func TestSameCommandWithOtherSettings(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		const private, other = "http://private?", "http://other?"

@@ -16,7 +16,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// slowly lets every answer take a while, so that transfers overlap.
+// slowly delays every response, so that transfers overlap.
 func slowly(int, backend.Request) actorstest.Answer {
 	return actorstest.Answer{Delay: 50 * time.Millisecond}
 }
@@ -31,8 +31,8 @@ func (b *bubble) createMany(sys *actors.System, n int) []string {
 	return ids
 }
 
-// TestThousand submits a thousand transfers at once: all complete, and never do
-// more run than there are slots.
+// TestThousand submits a thousand transfers together. All complete, and the number of running
+// transfers never exceeds the slots.
 func TestThousand(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
@@ -48,8 +48,8 @@ func TestThousand(t *testing.T) {
 	})
 }
 
-// TestSlotsAfterRestart kills a node with many transfers: the next one keeps
-// the number of slots as well.
+// TestSlotsAfterRestart kills a node with many transfers. The next node also stays within the
+// number of slots.
 func TestSlotsAfterRestart(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		running := 0
@@ -82,7 +82,7 @@ func TestSlotsAfterRestart(t *testing.T) {
 	})
 }
 
-// TestUpdateOfAWaiting changes a transfer at every moment around its grant.
+// TestUpdateOfAWaiting changes a transfer at every moment around the grant of its slot.
 func TestUpdateOfAWaiting(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = slowly
@@ -104,8 +104,8 @@ func TestUpdateOfAWaiting(t *testing.T) {
 	})
 }
 
-// Small files that wait for the disk let others start, up to a limit. They keep their slots where
-// these were reduced, and while they are being sent to S3.
+// Small files that wait for the disk release their slots, up to a limit. They keep their slots if
+// the number of slots was reduced, and while they are being sent to S3.
 func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 	for name, c := range map[string]struct {
 		slots, want int
@@ -147,7 +147,8 @@ func TestSmallFilesWaitForTheDiskTogether(t *testing.T) {
 	}
 }
 
-// A watch that skips queued transfers delivers all others at once, and the end of each.
+// A watch that skips queued transfers delivers all other transfers immediately, and the end of
+// every transfer.
 func TestWatchSkipsQueued(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 2 * time.Second} }

@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// partitionFrom makes one node believe that another has ended, which does not notice, until heal
-// is called.
+// partitionFrom makes one node believe that a second node has ended, until heal is called. The
+// second node does not notice.
 func (c *testCluster) partitionFrom(by, missed string) (heal func()) {
 	tell := func(state actors.MemberState) {
 		c.mu.Lock()
@@ -54,8 +54,8 @@ func (c *testCluster) createWhilePartitioned(start bool) []string {
 	return ids
 }
 
-// TestClusterOverlookedIsNotDenied asks a node for transfers that another one has
-// accepted for its shards without its knowledge.
+// TestClusterOverlookedIsNotDenied requests transfers from a node that does not know that another
+// node has accepted them for its shards.
 func TestClusterOverlookedIsNotDenied(t *testing.T) {
 	inCluster(t, 2, 2, func(c *testCluster) {
 		n1 := c.systems["n1"]
@@ -82,8 +82,8 @@ func TestClusterOverlookedIsNotDenied(t *testing.T) {
 	})
 }
 
-// TestClusterOverlookedRuns leaves such transfers alone: they are run without
-// anybody asking.
+// TestClusterOverlookedRuns checks that transfers accepted for another node's shards run without
+// any request for them.
 func TestClusterOverlookedRuns(t *testing.T) {
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 1 }
@@ -97,8 +97,8 @@ func TestClusterOverlookedRuns(t *testing.T) {
 	})
 }
 
-// TestClusterUnknownWithoutStore asks for what is not known while the store is
-// away, and so may exist.
+// TestClusterUnknownWithoutStore requests an unknown transfer while the store is unavailable, so
+// the transfer may exist.
 func TestClusterUnknownWithoutStore(t *testing.T) {
 	inCluster(t, 2, 0, func(c *testCluster) {
 		var away atomic.Bool
@@ -131,8 +131,8 @@ func TestClusterUnknownWithoutStore(t *testing.T) {
 	})
 }
 
-// TestClusterSplitAndDeath has one half of a split cluster die: the other one finds what
-// it had accepted.
+// TestClusterSplitAndDeath kills one half of a split cluster. The surviving half finds the
+// transfers that the dead half had accepted.
 func TestClusterSplitAndDeath(t *testing.T) {
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")

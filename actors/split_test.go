@@ -9,7 +9,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// split has two nodes miss each other, as when the wire between them is cut.
+// split partitions two nodes from each other.
 func (c *testCluster) split(a, b string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -28,8 +28,8 @@ func (c *testCluster) split(a, b string) {
 	}
 }
 
-// accept has the one of two nodes create a transfer that has its shard; the other one,
-// which cannot ask it, refuses.
+// accept creates a transfer on whichever of two nodes owns its shard. The other node cannot reach
+// the owner and rejects the request.
 func (c *testCluster) accept(a, b, id string, start bool) (by string) {
 	c.Helper()
 	for _, name := range []string{a, b} {
@@ -49,8 +49,8 @@ func (c *testCluster) accept(a, b, id string, start bool) (by string) {
 	return by
 }
 
-// TestClusterSplit cuts a cluster in two: each half accepts transfers for the shards that
-// it has, and goes on with these.
+// TestClusterSplit cuts a cluster in two. Each half accepts and runs transfers for the shards that
+// it owns.
 func TestClusterSplit(t *testing.T) {
 	inCluster(t, 2, 2, func(c *testCluster) {
 		c.split("n1", "n2")

@@ -12,10 +12,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestSetsWithStoreFaults lets the k-th call to the state store fail, for all k, in four
-// ways, or has a node die there, while a completion group takes members in a
-// transfer group, is enabled and fires. Whatever fails, it fires once, and counts
-// every member that was accepted.
+// TestSetsWithStoreFaults fails the k-th call to the state store in four ways, or kills a node at
+// that call, for all k. Meanwhile a completion group gets members of a transfer group, is enabled
+// and fires. In every case it fires once and counts every accepted member.
 func TestSetsWithStoreFaults(t *testing.T) {
 	for name, fault := range map[string]*storagetest.Fault{
 		"refused":      ptr(storagetest.Refused()),

@@ -17,14 +17,14 @@ import (
 	"godwit/transfer/request"
 )
 
-// storedSpec asks for what lies in the world's stores to be sent to an object.
+// storedSpec returns a spec that sends content from the world's stores to an object.
 func (w *world) storedSpec(id, source, destination string) request.Spec {
 	return w.normalized(request.Spec{
 		ID: id, Direction: request.Upload, Source: source, Destination: destination, Size: content.UnknownSize, PartSize: 5 << 20, Retries: 3,
 	})
 }
 
-// newStoredWorld has files, objects, and a file of so many bytes.
+// newStoredWorld returns a world with files and objects, and a file of size bytes.
 func newStoredWorld(t *testing.T, size int) (w *world, file string, content []byte) {
 	w = newWorld(t, "s3", 0)
 	w.files = newWorld(t, "file", 0).objects
@@ -38,8 +38,8 @@ func newStoredWorld(t *testing.T, size int) (w *world, file string, content []by
 	return w, file, content
 }
 
-// TestFileToObjectAndBack sends a file to a bucket, copies the object and fetches
-// that. The file repeats itself from part to part.
+// TestFileToObjectAndBack sends a file to a bucket, copies the object and fetches the copy. The
+// file's content repeats from part to part.
 func TestFileToObjectAndBack(t *testing.T) {
 	w, file, content := newStoredWorld(t, 6<<20)
 	copy(content[5<<20:], content[:1<<20])
@@ -70,8 +70,8 @@ func TestFileToObjectAndBack(t *testing.T) {
 	}
 }
 
-// TestFileChangesOnItsWay writes to a file that is open to be sent: what arrives is
-// its new content, whole.
+// TestFileChangesOnItsWay writes to a file that is open for sending. The complete new content
+// arrives.
 func TestFileChangesOnItsWay(t *testing.T) {
 	w, file, content := newStoredWorld(t, 6<<20)
 	w.fake.SetFaults(func(c s3test.Call) s3test.Fault {
@@ -93,7 +93,7 @@ func TestFileChangesOnItsWay(t *testing.T) {
 	}
 }
 
-// TestStoredSourceRefused looks for a source before a transfer is made.
+// TestStoredSourceRefused checks that the source is looked up before a transfer is created.
 func TestStoredSourceRefused(t *testing.T) {
 	w, file, _ := newStoredWorld(t, 1)
 	sys := w.node(nil)

@@ -128,8 +128,8 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 	})
 }
 
-// TestOutdatedSummaries: a node that keeps no summaries, as older versions, changes ended records
-// and crashes. The next node finds what has become unfinished.
+// TestOutdatedSummaries lets a node without summaries, like older versions, change ended records
+// and crash. The next node finds the records that are unfinished again.
 func TestOutdatedSummaries(t *testing.T) {
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {

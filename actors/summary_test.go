@@ -89,7 +89,7 @@ func TestListAfterUpdate(t *testing.T) {
 	})
 }
 
-// pages reads a list from changing nodes.
+// pages reads a list, alternating between nodes.
 func (c *testCluster) pages(q actors.Query) (ids []string) {
 	c.Helper()
 	for i := 0; ; i++ {
@@ -107,8 +107,8 @@ func (c *testCluster) pages(q actors.Query) (ids []string) {
 	}
 }
 
-// TestSummary counts what three nodes have, says what waits for somebody, and notices
-// that one of them does not answer.
+// TestSummary checks the counts for three nodes, the transfers that need attention, and that an
+// unresponsive node is noticed.
 func TestSummary(t *testing.T) {
 	inCluster(t, 8, 3, func(c *testCluster) {
 		c.source.Script = func(_ int, r backend.Request) actorstest.Answer {

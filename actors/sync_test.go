@@ -83,7 +83,7 @@ func (f *batchFixture) wantNoTrace(sys *actors.System) {
 	}
 }
 
-// The node is killed during each write in turn, which has or has not taken effect.
+// The node is killed during each write in turn, both before and after the write takes effect.
 func TestSyncSurvivesCrashAtEveryWrite(t *testing.T) {
 	for crashed, n := true, 0; crashed && !t.Failed(); n++ {
 		inBubble(t, 1, func(b *bubble) {

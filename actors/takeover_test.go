@@ -7,8 +7,8 @@ import (
 	"godwit/transfer"
 )
 
-// TestClusterSecondDeath kills a node that has taken over from another one, which comes
-// back at that moment. Nobody waits for connections that others have more of.
+// TestClusterSecondDeath kills a node that has taken over from another node, just as that node
+// returns. No transfer waits for connections while other transfers hold more.
 func TestClusterSecondDeath(t *testing.T) {
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()

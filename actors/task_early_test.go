@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// TestTaskRedeliveredWhileCreated delivers a task by hand while its record is being
-// written: that is its first attempt, not one that was lost.
+// TestTaskRedeliveredWhileCreated redelivers a task manually while its record is being written.
+// This counts as the first attempt, not as a lost attempt.
 func TestTaskRedeliveredWhileCreated(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		r := c.withReceiver()

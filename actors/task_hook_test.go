@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// TestWebhookForms has receivers refuse what they cannot read: the same attempt goes on
-// with what they can.
+// TestWebhookForms uses receivers that reject formats that they cannot read. The same attempt
+// continues with a format that they accept.
 func TestWebhookForms(t *testing.T) {
 	for name, tc := range map[string]struct {
 		hook    task.Hook
@@ -95,8 +95,8 @@ func TestLargeEvent(t *testing.T) {
 	})
 }
 
-// TestLargeInput: a command gets all members, which are rendered while it reads them. It is ended if
-// one cannot be, and need not read them all.
+// TestLargeInput checks that a command gets all members, which are rendered while it reads them.
+// The command is stopped if a member cannot be rendered, and it need not read them all.
 func TestLargeInput(t *testing.T) {
 	const members, size = 5, 9 << 20
 	for name, tt := range map[string]struct {
@@ -152,7 +152,7 @@ func (u *unpadded) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestTaskChanged gives a task another receiver, gives it up, and removes it.
+// TestTaskChanged changes a task's receiver, abandons the task, and deletes it.
 func TestTaskChanged(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		r.answer = func(int) (webhook.Answer, error) {

@@ -41,7 +41,7 @@ func inNodes(t *testing.T, parts, nodes int, test func(c *testCluster, r *receiv
 	})
 }
 
-// fired makes a group with some members, and enables it.
+// fired creates a group with some members, and enables it.
 func (c *testCluster) fired(id string, members int, change ...func(*completion.Spec)) {
 	c.Helper()
 	c.completion(id, change...)
@@ -78,7 +78,7 @@ func (c *testCluster) wantTask(id string, want task.Phase, within time.Duration)
 	return got
 }
 
-// TestTaskDelivery has receivers that behave in all the ways they do.
+// TestTaskDelivery delivers to receivers with every kind of behavior.
 func TestTaskDelivery(t *testing.T) {
 	unavailable := &errcode.Error{Code: errcode.WebhookStatus, Status: 503}
 	lost := &errcode.Error{Code: errcode.Reset, Message: "the reply was lost"}
@@ -135,7 +135,7 @@ func TestTaskDelivery(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// Days pass here: more nodes would only make them longer.
+			// This test covers days, and more nodes would only make it slower.
 			inNodes(t, 1, 1, func(c *testCluster, r *receiver) {
 				began := time.Now()
 				r.answer = func(n int) (webhook.Answer, error) {
@@ -323,7 +323,7 @@ func TestCompletionTimes(t *testing.T) {
 	})
 }
 
-// TestCompletionRetried retries what failed in a group of its own.
+// TestCompletionRetried retries the failed members in a new group.
 func TestCompletionRetried(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		broken := &atomic.Bool{}
@@ -461,7 +461,7 @@ func TestCompletionManyMembers(t *testing.T) {
 	})
 }
 
-// TestSetsAreKeptForAWhile removes groups and tasks when their time is over.
+// TestSetsAreKeptForAWhile checks that groups and tasks are deleted when their retention ends.
 func TestSetsAreKeptForAWhile(t *testing.T) {
 	inNodes(t, 1, 1, func(c *testCluster, _ *receiver) {
 		c.fired("g", 2)

@@ -44,8 +44,8 @@ func (c *testCluster) uploadMany(n int, change ...func(*request.Spec)) []string 
 	return ids
 }
 
-// sentAll waits for all, and checks that each arrived whole and once; it returns
-// how many bytes were sent for nothing.
+// sentAll waits for all uploads, and checks that each arrived complete and once. It returns the
+// number of wasted bytes.
 func (c *testCluster) sentAll(far *actorstest.UploadServer, ids []string) int64 {
 	c.Helper()
 	want := c.objects.Result("/sources/a")
@@ -62,7 +62,7 @@ func (c *testCluster) sentAll(far *actorstest.UploadServer, ids []string) int64 
 	return far.Read() - int64(len(ids)*len(want))
 }
 
-// TestUploadsOfAKilledNode go on elsewhere, where the server is.
+// TestUploadsOfAKilledNode checks that uploads resume on another node, at the server's offset.
 func TestUploadsOfAKilledNode(t *testing.T) {
 	inUploadCluster(t, remote.ProtocolTus, 8, 3, func(c *testCluster, far *actorstest.UploadServer) {
 		ids := c.uploadMany(12)
@@ -84,8 +84,8 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 	})
 }
 
-// TestUploadsOfALostNode wait until its lease has run out, even where the source
-// is in a store that refuses stale owners: the server does not.
+// TestUploadsOfALostNode checks that a lost node's uploads wait until its lease has expired. This
+// holds even if the source's store rejects stale owners, because the server does not.
 func TestUploadsOfALostNode(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())
@@ -126,8 +126,7 @@ func TestUploadsOfALostNode(t *testing.T) {
 	})
 }
 
-// TestUploadsDrain drains a node under load: chunks come to their end, so nothing
-// is sent twice.
+// TestUploadsDrain drains a node under load. Running chunks finish, so nothing is sent twice.
 func TestUploadsDrain(t *testing.T) {
 	for name, test := range map[string]struct {
 		protocol remote.Protocol
@@ -152,8 +151,8 @@ func TestUploadsDrain(t *testing.T) {
 	}
 }
 
-// TestPostsDrain lets requests that must not be made twice come to their end when
-// there is time, and gives up those that need more.
+// TestPostsDrain checks that a drain lets non-repeatable requests finish if there is time, and
+// abandons those that take longer.
 func TestPostsDrain(t *testing.T) {
 	for name, chunks := range map[string]int{"short": 4, "long": 20} {
 		t.Run(name, func(t *testing.T) {
@@ -182,8 +181,8 @@ func TestPostsDrain(t *testing.T) {
 	}
 }
 
-// TestUploadsInAGroup go one after another, mixed with downloads, and are counted
-// by a completion group.
+// TestUploadsInAGroup checks that uploads and downloads in a group run one after another, and are
+// counted by a completion group.
 func TestUploadsInAGroup(t *testing.T) {
 	r := &receiver{}
 	inCluster(t, 3, 0, func(c *testCluster) {

@@ -19,7 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// form makes a form of the source between two texts.
+// form sends the source as a form field between two text fields.
 func form(s *request.Spec) {
 	s.Source, s.Method = "", "POST"
 	s.Outgoing.IdempotencyKey = "k"
@@ -30,7 +30,7 @@ func form(s *request.Spec) {
 	}}
 }
 
-// TestUploadCreate refuses at once what cannot be sent.
+// TestUploadCreate checks that an impossible upload is rejected at creation.
 func TestUploadCreate(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		b.hook = func(c storagetest.Call) storagetest.Fault {
@@ -97,8 +97,8 @@ func TestUploadCreatedTwice(t *testing.T) {
 	}
 }
 
-// TestFormIsTheSameEachTime sends a form over lost replies and a death of the
-// node: byte for byte the same.
+// TestFormIsTheSameEachTime checks that a form is identical, byte for byte, after lost responses
+// and a death of the node.
 func TestFormIsTheSameEachTime(t *testing.T) {
 	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var sizes []int64
@@ -109,7 +109,7 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 			return actorstest.ServerFault{LostReply: c.Op == actorstest.OpSend && len(sizes) < 4}
 		}
 		sys := b.node()
-		// Without a key at the server each repetition arrives.
+		// Without an idempotency key, the server records each repetition.
 		spec := outgoing("a", form, func(s *request.Spec) { s.Outgoing.IdempotencyKey, s.Outgoing.RepeatUnsafe = "", true })
 		b.create(sys, spec, true)
 		settle(time.Second)
@@ -161,7 +161,8 @@ func TestSpool(t *testing.T) {
 	}
 }
 
-// TestSpoolKeepsWhatHasFailed until the transfer is deleted: it may be retried.
+// TestSpoolKeepsWhatHasFailed checks that the spooled content of a failed transfer is kept for a
+// retry until the transfer is deleted.
 func TestSpoolKeepsWhatHasFailed(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = withRetention(b.config)
@@ -195,7 +196,7 @@ func withRetention(config func(*actors.Config)) func(*actors.Config) {
 	}
 }
 
-// TestSpoolFails leaves nothing behind.
+// TestSpoolFails checks that a failed spool leaves nothing behind.
 func TestSpoolFails(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		broken := io.MultiReader(strings.NewReader("begun"), iotest.ErrReader(errors.New("the client has gone")))
@@ -218,8 +219,8 @@ func TestSpoolFails(t *testing.T) {
 	})
 }
 
-// TestSpooledSourceIsRemoved although the store is away for a while, over a death
-// of the node, before the record goes.
+// TestSpooledSourceIsRemoved checks that a spooled source is removed before its record, despite a
+// store outage and a death of the node.
 func TestSpooledSourceIsRemoved(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, _ *actorstest.UploadServer) {
 		away := true

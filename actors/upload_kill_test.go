@@ -18,9 +18,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestUploadWithStoreFaults lets the k-th call to any store fail, for all k, in four
-// ways: a small failure of a store never fails an upload, and costs no byte of
-// what the server has confirmed.
+// TestUploadWithStoreFaults fails the k-th call to any store, for all k, in four ways. A brief
+// store failure never fails an upload, and no byte that the server has confirmed is sent again.
 func TestUploadWithStoreFaults(t *testing.T) {
 	for name, test := range everyProtocol {
 		for mode, fault := range map[string]storagetest.Fault{
@@ -66,9 +65,9 @@ func (b *bubble) uploadWithFault(far *actorstest.UploadServer, spec request.Spec
 	return armed >= k
 }
 
-// TestUploadKill ends the process at each call to the state store and at each
-// request to the server, before it is made and when nobody is told, and starts
-// the next. What must not be made twice never is.
+// TestUploadKill kills the process at each call to the state store and at each request to the
+// server, both before the call and before its response, and starts a new process. A non-repeatable
+// request is never repeated.
 func TestUploadKill(t *testing.T) {
 	for name, test := range everyProtocol {
 		for _, where := range []string{"store", "server", "server, reply lost"} {
@@ -141,15 +140,15 @@ func (b *bubble) killAt(far *actorstest.UploadServer, where string, k int) {
 		case !is:
 			return actorstest.ServerFault{Rate: 4 * chunk}
 		case where == "server, reply lost" && !was:
-			// The call is carried out, but the process dies before the answer.
+			// The call is executed, but the process dies before the response.
 			return actorstest.ServerFault{LostReply: true}
 		}
 		return actorstest.ServerFault{Never: never}
 	}
 }
 
-// checkInterruptedUpload checks the end of an interrupted upload. If it can continue, it sends no
-// more than most bytes twice.
+// checkInterruptedUpload checks the end of an interrupted upload. If the upload can resume, the
+// bytes sent twice must not exceed most.
 func (b *bubble) checkInterruptedUpload(sys *actors.System, far *actorstest.UploadServer, spec *request.Spec, k int, most int64) {
 	b.Helper()
 	snap := b.await(sys, "a")
@@ -182,8 +181,8 @@ func (b *bubble) checkInterruptedUpload(sys *actors.System, far *actorstest.Uplo
 	}
 }
 
-// TestUploadFaults meets what servers do: broken connections, lost replies, and
-// forgotten, denied and false sessions.
+// TestUploadFaults covers server faults: broken connections, lost responses, and forgotten, denied
+// and misreported sessions.
 func TestUploadFaults(t *testing.T) {
 	faults := map[string]actorstest.ServerFault{
 		"cut": {Cut: chunk / 3}, "lost reply": {LostReply: true}, "forgotten": {Forget: true, Cut: 1}, "lie": {Lie: 100, Cut: 1},
@@ -219,8 +218,8 @@ func TestUploadFaults(t *testing.T) {
 	}
 }
 
-// TestCutsAreProgress cuts every request off after half of it: what came is kept,
-// so that no retries are used up.
+// TestCutsAreProgress cuts every request off halfway. The received bytes are kept, so no retries
+// are used up.
 func TestCutsAreProgress(t *testing.T) {
 	inUpload(t, remote.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {
@@ -232,8 +231,7 @@ func TestCutsAreProgress(t *testing.T) {
 	})
 }
 
-// TestPostOnce loses the answer to a request that must not be made twice, and
-// lets the user decide.
+// TestPostOnce loses the response to a non-repeatable request, and lets the user decide.
 func TestPostOnce(t *testing.T) {
 	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault {

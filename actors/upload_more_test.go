@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestUploadPriorities runs what is urgent first, and lets two uploads go to one
+// TestUploadPriorities checks that urgent uploads run first, and that two uploads may have the same
 // URL.
 func TestUploadPriorities(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
@@ -54,8 +54,8 @@ func TestUploadPriorities(t *testing.T) {
 	})
 }
 
-// TestUploadResolver asks for another URL when the server refuses, and goes on
-// there with the session it has.
+// TestUploadResolver checks that a rejected upload requests a new URL, and resumes there with its
+// existing session.
 func TestUploadResolver(t *testing.T) {
 	inUpload(t, remote.ProtocolRange, 4, func(b *bubble, far *actorstest.UploadServer) {
 		fresh := "https://far.example/fresh?token=SECRET2"
@@ -87,8 +87,8 @@ func TestUploadResolver(t *testing.T) {
 	})
 }
 
-// TestUploadRetryAfter leaves a server alone for as long as it asks, with all
-// uploads and downloads of its host.
+// TestUploadRetryAfter checks that all uploads and downloads avoid a host for as long as it
+// requests.
 func TestUploadRetryAfter(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		began, early := time.Now(), 0
@@ -115,8 +115,8 @@ func TestUploadRetryAfter(t *testing.T) {
 	})
 }
 
-// TestTurnDoesNotCutAPost takes the turn back while a request is made that must
-// not be made twice: it comes to its end. What can go on waits.
+// TestTurnDoesNotCutAPost revokes the turn during a non-repeatable request, which still finishes. A
+// resumable upload waits instead.
 func TestTurnDoesNotCutAPost(t *testing.T) {
 	for name, test := range map[string]struct {
 		protocol remote.Protocol
@@ -147,8 +147,8 @@ func TestTurnDoesNotCutAPost(t *testing.T) {
 	}
 }
 
-// TestStopBeforeThePost stops the node while the record is written that the
-// request is about to be made: it was not, so the next life makes it.
+// TestStopBeforeThePost stops the node while it records that the request is about to be sent. The
+// request was not sent, so the next process sends it.
 func TestStopBeforeThePost(t *testing.T) {
 	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var probed atomic.Bool
@@ -176,7 +176,7 @@ func TestStopBeforeThePost(t *testing.T) {
 	})
 }
 
-// TestStopWhileProbing makes no session that would be in no record.
+// TestStopWhileProbing checks that a stop during the probe creates no unrecorded session.
 func TestStopWhileProbing(t *testing.T) {
 	inUpload(t, remote.ProtocolTus, 2, func(b *bubble, far *actorstest.UploadServer) {
 		config := b.config
@@ -204,7 +204,7 @@ func TestStopWhileProbing(t *testing.T) {
 	})
 }
 
-// TestUploadWithoutASender fails where a node sends none.
+// TestUploadWithoutASender checks that an upload fails on a node that cannot send uploads.
 func TestUploadWithoutASender(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, _ *actorstest.UploadServer) {
 		b.config = nil
@@ -226,8 +226,8 @@ func (c *connecting) Send(ctx context.Context, u *upload.Upload, from int64, p u
 	return c.UploadServer.Send(ctx, u, from, p)
 }
 
-// TestUploadConnections leaves the number to the protocol unless the user says
-// one: some waste what is in flight when a node dies.
+// TestUploadConnections checks that the protocol chooses the number of connections unless the user
+// sets it. Some protocols lose the bytes in flight when a node dies.
 func TestUploadConnections(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {
 		noting := &connecting{UploadServer: far}

@@ -45,7 +45,7 @@ func (b *bubble) farSide(protocol remote.Protocol, chunks int) *actorstest.Uploa
 	return far
 }
 
-// contentOf is some content, a little shorter than so many chunks.
+// contentOf returns content that is slightly shorter than the given number of chunks.
 func contentOf(chunks int) []byte {
 	content := webtest.Content{Seed: 7, Generation: 1, Size: int64(chunks)*chunk - 11}
 	out, err := io.ReadAll(content.Reader(0))
@@ -70,7 +70,7 @@ func outgoing(id string, change ...func(*request.Spec)) request.Spec {
 
 func posting(s *request.Spec) { s.Method = "POST" }
 
-// presigned asks for parts of one chunk, to URLs that somebody has signed.
+// presigned configures parts of one chunk each, with presigned URLs.
 func presigned(s *request.Spec) {
 	s.PartSize = chunk
 	s.Outgoing.Protocol = remote.ProtocolS3
@@ -101,7 +101,7 @@ func (b *bubble) arrived(far *actorstest.UploadServer, snap *record.Snapshot) {
 	}
 }
 
-// everyProtocol is what an upload can be, and the protocol of its server.
+// everyProtocol has each kind of upload, with the protocol of its server.
 var everyProtocol = map[string]struct {
 	protocol remote.Protocol
 	change   func(*request.Spec)
@@ -145,8 +145,7 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-// TestUploadRateLimit sends as fast as its user wants, and changes that while it
-// does.
+// TestUploadRateLimit checks the user's rate limit, and changes the limit during the upload.
 func TestUploadRateLimit(t *testing.T) {
 	inUpload(t, remote.ProtocolTus, 8, func(b *bubble, far *actorstest.UploadServer) {
 		sys := b.node()
@@ -175,8 +174,8 @@ func (b *bubble) answer(sys *actors.System, id string, offset int64, want string
 	}
 }
 
-// TestAnswerIsAwaited opens the answer while the upload runs, and after a failure
-// with and without one.
+// TestAnswerIsAwaited opens the server's response while the upload runs, and after failures with
+// and without a response.
 func TestAnswerIsAwaited(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(c actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
@@ -196,7 +195,7 @@ func TestAnswerIsAwaited(t *testing.T) {
 	})
 }
 
-// TestUploadPause stops within a chunk and goes on where the server is.
+// TestUploadPause checks that an upload stops within a chunk and resumes at the server's offset.
 func TestUploadPause(t *testing.T) {
 	inUpload(t, remote.ProtocolTus, 6, func(b *bubble, far *actorstest.UploadServer) {
 		far.Script = func(actorstest.ServerCall) actorstest.ServerFault { return actorstest.ServerFault{Rate: chunk} }
@@ -249,8 +248,8 @@ func TestUploadCancel(t *testing.T) {
 	})
 }
 
-// TestUploadRetried fails for good and goes on, when asked to, where it was; its
-// deletion removes what the server had.
+// TestUploadRetried checks that a permanently failed upload resumes at its offset when retried.
+// Deleting the upload removes its data from the server.
 func TestUploadRetried(t *testing.T) {
 	for name, purged := range map[string]bool{"retried": false, "deleted": true} {
 		t.Run(name, func(t *testing.T) {
@@ -287,8 +286,8 @@ func TestUploadRetried(t *testing.T) {
 	}
 }
 
-// TestUploadOfWhatChanged ends when the source is another one, and sends nothing
-// of it.
+// TestUploadOfWhatChanged checks that an upload ends if its source has changed, and sends none of
+// the new content.
 func TestUploadOfWhatChanged(t *testing.T) {
 	for name, change := range map[string]func(b *bubble){
 		"other content": func(b *bubble) { b.objects.Publish("/sources/a", contentOf(5)) },

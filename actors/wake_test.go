@@ -26,8 +26,8 @@ func refusing(code errcode.Code, status int) actorstest.Answer {
 	return actorstest.Answer{Err: &errcode.Error{Code: code, Status: status, Message: "for a test"}}
 }
 
-// TestOffline takes the network away in the middle: no retry is spent, no actor
-// runs meanwhile, and it goes on by itself, over a death of the node as well.
+// TestOffline disconnects the network during a transfer. No retry is spent, no actor runs
+// meanwhile, and the transfer resumes automatically, even after a death of the node.
 func TestOffline(t *testing.T) {
 	for name, killed := range map[string]bool{"alive": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
@@ -69,8 +69,7 @@ func TestOffline(t *testing.T) {
 	}
 }
 
-// TestOfflineAndPaused pauses what has no network: it stays until its user
-// resumes it.
+// TestOfflineAndPaused pauses an offline transfer. It stays paused until its user resumes it.
 func TestOfflineAndPaused(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		var down atomic.Bool
@@ -96,8 +95,8 @@ func TestOfflineAndPaused(t *testing.T) {
 	})
 }
 
-// TestAttentionExpires fails at its deadline what nobody attends to, over a death
-// of the node.
+// TestAttentionExpires checks that a transfer that gets no attention fails at its deadline, even
+// after a death of the node.
 func TestAttentionExpires(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return refusing(errcode.Status, 403) }
@@ -120,7 +119,7 @@ func TestAttentionExpires(t *testing.T) {
 	})
 }
 
-// fakeResolver answers as a test says and keeps what it was asked.
+// fakeResolver returns scripted responses and records its requests.
 type fakeResolver struct {
 	mu     sync.Mutex
 	ids    []string
@@ -144,8 +143,8 @@ func (r *fakeResolver) asked() (ids, bodies []string) {
 	return slices.Clone(r.ids), slices.Clone(r.bodies)
 }
 
-// TestResolver replaces an expired URL without a user: the first answers of the resolver do not
-// help, and it is not asked in a loop.
+// TestResolver replaces an expired URL without user action. The resolver's first responses do not
+// help, and it is not called in a tight loop.
 func TestResolver(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		fresh, stale, bad := "https://origin.example/a?token=SECRET", "https://origin.example/stale", "ftp://nowhere/"

@@ -154,8 +154,8 @@ func TestWarmSetRestartsAfterAPanic(t *testing.T) {
 	})
 }
 
-// crashInRun starts a run that replaces an old version and has a download that hangs, and ends the
-// node at its n-th change of a store. It reports false if the run makes fewer changes.
+// crashInRun starts a run that replaces an old version and has a hanging download, and kills the
+// node at its n-th write to a store. It reports false if the run makes fewer writes.
 func (b *bubble) crashInRun(n int64, hangs *atomic.Bool) bool {
 	var left atomic.Int64
 	left.Store(1 << 40)

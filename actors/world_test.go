@@ -74,7 +74,7 @@ func newWorld(t *testing.T, scheme string, size int64) *world {
 	return w
 }
 
-// node starts the next life of the node over the world's stores, decorated.
+// node starts the next process of the node on the world's stores, wrapped with faults.
 func (w *world) node(faults *storagetest.Faults) *actors.System {
 	w.t.Helper()
 	w.lives++
@@ -90,7 +90,7 @@ func (w *world) node(faults *storagetest.Faults) *actors.System {
 		Node: "n1", Incarnation: fmt.Sprint("life-", w.lives), Records: records,
 		Backends: actorstest.Backends(w.client, stores), Sealer: actorstest.Sealer{}, Random: func() float64 { return 0 },
 		Logger: slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
-		// Nothing here tests the lease: under faults it may fail for a while.
+		// These tests do not cover the lease, whose renewal may fail for a while under faults.
 		LeaseTimeout: time.Hour,
 	})
 	if err != nil {
@@ -157,7 +157,7 @@ func (w *world) result(id string) []byte {
 	return body
 }
 
-// unfinishedObjects returns the rest of unfinished objects.
+// unfinishedObjects returns the leftovers of unfinished objects.
 func (w *world) unfinishedObjects() []string {
 	w.t.Helper()
 	if w.fake != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// carry sends body through one direction and returns when it was all there.
+// carry sends body through one direction and returns the time until all of it has arrived.
 func carry(t *testing.T, body []byte, rtt time.Duration) time.Duration {
 	t.Helper()
 	r := &relay{rtt: rtt, ctx: t.Context()}
@@ -48,7 +48,7 @@ func TestRelayLimitsWhatIsUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rtt = 40 * time.Millisecond
 		took := carry(t, bytes.Repeat([]byte("0123456789abcdef"), 2<<20), rtt) // 32 MiB
-		// A full window each round trip, and some round trips to get there.
+		// Expect a full window per round trip, plus some round trips for the window to grow.
 		full := 32 << 20 / fullWindow * rtt
 		if took < full || took > full+12*rtt {
 			t.Errorf("32 MiB took %v, a full window would take %v", took, full)

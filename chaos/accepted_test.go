@@ -17,8 +17,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// acceptedURLs are ways to write one URL: whichever is given, the transfer is
-// the same, and shows stored. Others look alike and are not.
+// acceptedURLs has equivalent spellings of URLs. Each spelling creates the same transfer, which
+// shows the URL in stored. The other URLs look alike but are different.
 var acceptedURLs = []struct {
 	name, stored  string
 	same, another []string
@@ -48,8 +48,8 @@ var acceptedURLs = []struct {
 	},
 }
 
-// TestAcceptedURLs creates the same transfer under every way to write its URL,
-// over JSON, gRPC and both ways of the command line.
+// TestAcceptedURLs creates the same transfer with every spelling of its URL, over JSON, gRPC and
+// both modes of the command line.
 func TestAcceptedURLs(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -131,7 +131,7 @@ func sourceIn(t *testing.T, text string) string {
 	return made.Source.URL
 }
 
-// detailOf is what a call over gRPC says of its failure.
+// detailOf returns the error detail of a failed gRPC call.
 func detailOf(t *testing.T, err error) *pb.Error {
 	t.Helper()
 	var e *connect.Error
@@ -172,7 +172,7 @@ func TestURLsAreSentAsGiven(t *testing.T) {
 			t.Errorf("%s was sent as %s", target, got.Load())
 		}
 	}
-	// What no request can hold is encoded, and nothing beside it.
+	// Only the characters that are invalid in a request are encoded.
 	s.create(download("pipe", origin.URL+"/a%2fb|c", s.file("pipe")))
 	if last := s.ended("pipe"); last.GetStatus() != pb.Transfer_COMPLETED || got.Load() != "/a%2fb%7Cc" {
 		t.Errorf("sent as %s: %v", got.Load(), last)

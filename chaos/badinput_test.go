@@ -15,30 +15,29 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// canary stands in every place of a request that may hold a secret.
+// canary is put into every part of a request that may hold a secret.
 const canary = "CANARY4711"
 
 const goodSource = "http://127.0.0.1:9/f?sig=" + canary
 
-// badInput is one request that must be refused on every way into the program.
+// badInput is one request that every interface of the program must reject.
 type badInput struct {
 	name string
-	// source and dest replace the good ones; "-" stands for an empty one. A dest
-	// that begins with "/" is below the server's file root.
+	// source and dest replace the valid defaults; "-" means an empty value. A dest that begins with
+	// "/" is below the server's file root.
 	source, dest string
-	// fields are more JSON fields of the transfer, args the same as flags. A row
-	// without args, whose fields are set, cannot be said on the command line.
+	// fields are additional JSON fields of the transfer, and args are the equivalent flags. A row
+	// with fields but no args cannot be expressed on the command line.
 	fields string
 	args   []string
-	// only is "cli" or "api" for what the other cannot express.
+	// only is "cli" or "api" for input that only this interface can express.
 	only string
 	code errcode.Code
-	// cli is the code on the command line, where it is another one.
+	// cli is the error code on the command line, if it differs.
 	cli errcode.Code
 }
 
-// statuses are the exit code and the HTTP status of codes for which they are
-// not 2 and 400.
+// statuses has the exit code and the HTTP status of the error codes that do not use 2 and 400.
 var statuses = map[errcode.Code][2]int{
 	"path.denied": {3, 403}, "key.reserved": {3, 403}, "egress.denied": {3, 403},
 	"request.too_large": {2, 413},
@@ -67,7 +66,7 @@ func badURLs() []badInput {
 			rows = append(rows, badInput{name: u, source: u, code: code})
 		}
 	}
-	// The command line completes what a browser or curl would.
+	// The command line completes a URL as a browser or curl would.
 	for _, u := range []string{"localhost/x", "h:80/x"} {
 		rows = append(rows, badInput{name: u, source: u, only: "api", code: "url.scheme"})
 	}
@@ -112,7 +111,7 @@ func badHeaders() []badInput {
 	for _, name := range []string{"Transfer-Encoding", "Trailer", "Upgrade", "Range", "If-Range", "If-Match", "Proxy-Authorization", "proxy-x"} {
 		add("header.reserved", name, canary)
 	}
-	// The command line leaves out what belongs to the connection of a copied command.
+	// The command line omits the connection-specific headers of a copied command.
 	for _, name := range []string{"content-length", "Connection", "TE", "Expect"} {
 		rows = append(rows, badInput{name: "header " + name, fields: headers(name, canary), only: "api", code: "header.reserved"})
 	}
@@ -244,10 +243,9 @@ func manyLabels(n int) (args []string) {
 	return args
 }
 
-// TestBadInput sends what must be refused in every way that it can come: as
-// JSON, as gRPC message, through the command line to a server, and to a node in
-// the command itself. The verdict is the same everywhere, nothing is recorded,
-// no secret is repeated, and the server goes on.
+// TestBadInput sends invalid input through every interface: as JSON, as a gRPC message, and through
+// the command line, both to a server and to the command's own node. The error is the same
+// everywhere, nothing is recorded, no secret is echoed, and the server keeps running.
 func TestBadInput(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -308,7 +306,7 @@ func (row badInput) ends(s *server) (source, dest string) {
 	return source, dest
 }
 
-// overJSON sends the row as JSON, and as gRPC what can be said there too.
+// overJSON sends the row as JSON, and also over gRPC if gRPC can express it.
 func (row badInput) overJSON(t *testing.T, s *server, api godwitv1connect.TransferServiceClient) {
 	source, dest := row.ends(s)
 	ends, err := json.Marshal(map[string]any{"source": map[string]string{"url": source}, "destination": map[string]string{"url": dest}})
@@ -348,8 +346,8 @@ func (row badInput) overJSON(t *testing.T, s *server, api godwitv1connect.Transf
 	}
 }
 
-// overCommands says the row on the command line, for the server and for a node
-// of the command's own.
+// overCommands runs the row on the command line, against the server and against the command's own
+// node.
 func (row badInput) overCommands(t *testing.T, s *server, env []string) {
 	if row.only == "api" || row.only != "cli" && row.fields != "" && row.args == nil {
 		return
@@ -384,7 +382,7 @@ func (row badInput) overCommands(t *testing.T, s *server, env []string) {
 	}
 }
 
-// quiet fails when a text repeats a secret.
+// quiet fails the test if a text contains a secret.
 func quiet(t *testing.T, text string) {
 	t.Helper()
 	if strings.Contains(text, canary) {

@@ -11,16 +11,16 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// destination is a place for one result, and what may be found there.
+// destination is the location of one result, with functions to inspect it.
 type destination struct {
 	// url is the argument of the command, env its environment.
 	url string
 	env []string
-	// result returns what was published, false if there is nothing.
+	// result returns the published content, or false if there is none.
 	result func(t testing.TB) ([]byte, bool)
 	// left lists everything else that is there.
 	left func(t testing.TB) []string
-	// put publishes something that was there before.
+	// put publishes preexisting content.
 	put func(t testing.TB, data []byte)
 }
 
@@ -76,7 +76,7 @@ func toS3(t testing.TB) destination {
 	}
 }
 
-// reachS3 is the environment of a process that shall use the fake.
+// reachS3 returns the environment with which a process uses the fake.
 func reachS3(fake *s3test.Fake) []string {
 	return []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=secret", "AWS_ENDPOINT_URL=" + fake.Endpoint}
 }

@@ -25,11 +25,10 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// patience bounds what would otherwise wait for ever; nothing here is meant to
-// take that long.
+// patience limits waits that could otherwise block forever. No test should take this long.
 const patience = 90 * time.Second
 
-// result is what a command left behind when it ended.
+// result is the outcome of a finished command.
 type result struct {
 	code           int
 	stdout, stderr string
@@ -46,7 +45,7 @@ func (r result) failure() (code, field string) {
 	return code, field
 }
 
-// environment keeps what the machine has in store away from a process.
+// environment returns an environment that isolates a process from the machine's settings.
 func environment(t testing.TB, more ...string) []string {
 	home := t.TempDir()
 	return append([]string{"HOME=" + home, "XDG_DATA_HOME=" + home, "AWS_EC2_METADATA_DISABLED=true"}, more...)
@@ -155,7 +154,7 @@ func (s *server) call(procedure, body string, header ...string) (status int, ans
 	return resp.StatusCode, string(text)
 }
 
-// get reads a page of the server that is no procedure.
+// get reads a server page that is not an RPC procedure.
 func (s *server) get(path string) (status int, answer string) {
 	s.t.Helper()
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.url+path, nil)
@@ -209,8 +208,8 @@ func (s *server) healthy() {
 	ours(s.t, s.Stderr())
 }
 
-// ours fails when a log has a line that is not one of ours, such as those that
-// libraries write behind our back. The last one may be under way.
+// ours fails the test if a log has a line that godwit did not format, such as a library's direct
+// output. The last line may be incomplete.
 func ours(t testing.TB, log string) {
 	t.Helper()
 	for line := range strings.Lines(log) {
@@ -222,7 +221,7 @@ func ours(t testing.TB, log string) {
 	}
 }
 
-// refusal reads the answer to a request that was refused.
+// refusal parses the response to a rejected request.
 func refusal(t testing.TB, answer string) *pb.Error {
 	t.Helper()
 	var body struct{ Details []struct{ Value string } }
@@ -241,7 +240,7 @@ func refusal(t testing.TB, answer string) *pb.Error {
 	return e
 }
 
-// until follows a transfer to the first state that is asked for, or to its end.
+// until follows a transfer until enough returns true or the transfer ends.
 func (s *server) until(id string, enough func(*pb.Transfer) bool) *pb.Transfer {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
@@ -284,8 +283,7 @@ func (s *server) create(t *pb.Transfer) *pb.Transfer {
 	return made
 }
 
-// recordKey is the key of a transfer's record, live or ended, as it stands in a
-// path or in a log.
+// recordKey matches the key of a live or ended transfer's record in a path or a log.
 var recordKey = regexp.MustCompile(`(shards|done)/[0-9a-f]{3}/(t/)?[A-Za-z0-9][A-Za-z0-9_.-]*`)
 
 // records lists the keys of transfers found in a data folder, in whatever way
@@ -341,7 +339,7 @@ func matches(t testing.TB, path string, content interface{ Verify(io.Reader) err
 	}
 }
 
-// plain fails when a text could do something to a terminal or a log.
+// plain fails the test if a text has characters that could manipulate a terminal or a log.
 func plain(t testing.TB, text string) {
 	t.Helper()
 	for _, r := range text {

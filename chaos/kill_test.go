@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	// size is that of what is downloaded while somebody kills or stops the node, in
-	// bytes, rate what the origin sends a second on one of two connections: no more
-	// than a busy machine reads, since what it does not read lies in buffers that are
-	// lost with their connection, and would count as fetched.
+	// size is the size of the download during which the node is killed or stopped, in bytes. rate
+	// is the origin's bytes per second on each of two connections. It is no more than a busy
+	// machine can read, because unread bytes in socket buffers are lost with the connection and
+	// would count as fetched.
 	size = 64 * mib
 	rate = 8 * mib
-	// inFlight is what one kill may cost: what a busy machine has not yet recorded as
-	// stored. To begin again each time would cost more.
+	// inFlight is how many bytes one kill may waste: the bytes that a busy machine has not yet
+	// recorded as stored. Restarting from the beginning each time would waste more.
 	inFlight = 40 * mib
 )
 
@@ -59,14 +59,14 @@ func binary(t testing.TB) string {
 	return built.bin
 }
 
-// build outlives the test that comes first, and so does its folder.
+// build compiles the binary. The binary and its folder outlive the first test that needs them.
 func build() {
 	if built.folder, built.err = os.MkdirTemp("", "godwit-chaos-"); built.err == nil {
 		built.bin, built.err = nodes.Build(context.Background(), built.folder)
 	}
 }
 
-// everything tells that tests which take minutes are asked for.
+// everything reports whether the tests that take minutes are enabled.
 var everything = os.Getenv("GODWIT_TEST_LONG") == "1"
 
 // long skips a test that takes minutes, unless it is asked for.
@@ -77,8 +77,8 @@ func long(t testing.TB) {
 	}
 }
 
-// chosen tells whether the i-th row of a table is tried in ways that cost a process
-// each: one of eight, if not everything is asked for.
+// chosen reports whether the i-th row of a table is also tested in the ways that need a process
+// each. That applies to one row in eight, or to all rows if everything is set.
 func chosen(i int) bool { return everything || i%8 == 0 }
 
 // killed runs `godwit get` and kills it each time the origin has served a given
@@ -100,8 +100,8 @@ func newKilled(t *testing.T, size int64, dest string, env ...string) *killed {
 	}
 }
 
-// killAt starts the command and kills it when the origin has served n bytes in
-// all. It reports false when the command had ended by itself before.
+// killAt starts the command and kills it when the origin has served n bytes in total. It reports
+// false if the command exited before that.
 func (k *killed) killAt(n int64) bool {
 	k.t.Helper()
 	p, err := nodes.Start(binary(k.t), k.args, k.env)
@@ -150,7 +150,7 @@ func digestOf(t *testing.T, r io.Reader) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// judgeWaste fails when the kills cost more than so many bytes each.
+// judgeWaste fails the test if the kills wasted more than each bytes per kill.
 func (k *killed) judgeWaste(kills int, each int64) {
 	k.t.Helper()
 	extra := k.origin.BytesServed() - k.size
@@ -209,7 +209,7 @@ func TestKillGetToS3(t *testing.T) {
 	}
 }
 
-// TestKillGetToVersity is the same against a server that nobody here wrote.
+// TestKillGetToVersity kills a download to versitygw, a third-party S3 server.
 func TestKillGetToVersity(t *testing.T) {
 	long(t)
 	server := s3test.StartVersity(t)
@@ -230,8 +230,8 @@ func TestKillGetToVersity(t *testing.T) {
 	}
 }
 
-// toS3 kills a download to S3 near its end and finishes it. What is uploaded waits in
-// memory until a part is whole.
+// toS3 kills a download to S3 near its end and finishes it. Data stays in memory until a part is
+// complete.
 func (k *killed) toS3() {
 	k.t.Helper()
 	if !k.killAt(k.size * 9 / 10) {

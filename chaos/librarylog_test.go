@@ -11,8 +11,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// talkative is an origin that sends more than it was asked for, on a connection
-// that is kept: net/http prints that.
+// talkative starts an origin that sends unsolicited bytes on a kept-alive connection, which
+// net/http logs.
 func talkative(t *testing.T) (url string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -40,8 +40,8 @@ func talkative(t *testing.T) (url string) {
 	return "http://" + l.Addr().String() + "/f"
 }
 
-// TestLibrariesPrintNothing makes net/http print something. It is a line of our
-// log for developers, without what the origin sent, and nothing for others.
+// TestLibrariesPrintNothing makes net/http log a message. The message appears as a godwit log line
+// for developers, without the origin's bytes, and is hidden from other users.
 func TestLibrariesPrintNothing(t *testing.T) {
 	t.Parallel()
 	const complaint = "Unsolicited response"

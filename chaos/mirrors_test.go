@@ -32,7 +32,7 @@ func TestMirrors(t *testing.T) {
 	origin := func(t *testing.T, seed uint64) *webtest.Origin {
 		return webtest.New(t, webtest.Options{Size: contentSize, Seed: seed})
 	}
-	// dies ends an origin when half of its content was served.
+	// dies stops an origin when half of its content has been served.
 	dies := func(o *webtest.Origin) {
 		o.Set(func(b *webtest.Behavior) { b.CutAt, b.CutTimes = contentSize/2, webtest.Always })
 		o.When(contentSize/2, func() {
@@ -99,8 +99,8 @@ func TestMirrors(t *testing.T) {
 	}
 }
 
-// TestRedirects sends a download to another origin: it arrives, and no
-// credential goes with it.
+// TestRedirects redirects a download to a different origin. The content arrives, and no credentials
+// are sent to that origin.
 func TestRedirects(t *testing.T) {
 	t.Parallel()
 	first := webtest.New(t, webtest.Options{Size: contentSize, Seed: 1})
@@ -136,8 +136,8 @@ func TestRedirects(t *testing.T) {
 	}
 }
 
-// TestDeniedNetwork: a server connects to no address that it was not allowed,
-// whichever way it is told to. Here that is another one of this machine.
+// TestDeniedNetwork checks that a server connects to no denied address, however the address is
+// supplied. The test uses another address of this machine.
 func TestDeniedNetwork(t *testing.T) {
 	t.Parallel()
 	denied, err := webtest.Start(webtest.Options{Size: 1, Addr: "127.0.0.2:0"})

@@ -14,9 +14,8 @@ import (
 	"godwit/client"
 )
 
-// TestMix has every fault strike a cluster under a load of everything. It runs
-// everywhere: where nodes cannot be held apart or versitygw is missing, nemeses that
-// need them stay away.
+// TestMix injects every fault into a cluster under every kind of load. It runs on any machine, and
+// skips the nemeses that need partitions or versitygw if those are unavailable.
 func TestMix(t *testing.T) {
 	long(t)
 	r, err := RunMix(t.Context(), MixOptions{
@@ -59,7 +58,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 }
 
-// TestNemeses holds the tables of faults and scenarios against each other.
+// TestNemeses checks that the tables of faults and scenarios are consistent.
 func TestNemeses(t *testing.T) {
 	kinds := map[string]bool{}
 	for _, n := range Nemeses {
@@ -76,7 +75,7 @@ func TestNemeses(t *testing.T) {
 			}
 		}
 	}
-	// Without anything there are still processes, origins and receivers to strike.
+	// Without any optional feature, faults of processes, origins and receivers are still possible.
 	bare := (&mix{opts: MixOptions{Store: "dir", Nodes: 1}}).able()
 	if len(bare) < 10 || slices.ContainsFunc(bare, func(n Nemesis) bool { return n.Needs != 0 }) {
 		t.Errorf("%d nemeses strike without anything", len(bare))

@@ -12,8 +12,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// remoteNames are what origins call their content. Only the URL counts for the
-// name of a file, and only its last, harmless part.
+// remoteNames are the names that origins give their content. Only the last, sanitized segment of
+// the URL determines the file name.
 var remoteNames = []struct {
 	path        string
 	disposition []string
@@ -41,9 +41,8 @@ var remoteNames = []struct {
 	{"/%1b%5b31m.txt", nil, "[31m.txt"},
 }
 
-// TestRemoteNames downloads into a folder, through a server and without. There
-// is one file then, under a name of one component, and what has that name
-// already stays.
+// TestRemoteNames downloads into a folder, with and without a server. The result is one file whose
+// name has a single component, and an existing file of that name is kept.
 func TestRemoteNames(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -67,7 +66,8 @@ func TestRemoteNames(t *testing.T) {
 				plain(t, got.stdout)
 				holdsOnly(t, folder, c.want, "new")
 
-				// Somebody else's file of that name: another transfer's end, another folder.
+				// In a different folder, an unrelated file already has that name, so the transfer
+				// fails.
 				taken := newFolder(t, s.file(fmt.Sprint(way, i, "-taken")))
 				if err := os.WriteFile(filepath.Join(taken, c.want), []byte("old"), 0o600); err != nil {
 					t.Fatal(err)
@@ -76,7 +76,7 @@ func TestRemoteNames(t *testing.T) {
 				judge(t, godwit(t, env, get...), "dest.exists")
 				holdsOnly(t, taken, c.want, "old")
 			}
-			// A destination that is given is taken as it is.
+			// An explicit destination is used unchanged.
 			folder := newFolder(t, s.file(fmt.Sprint("api", i)))
 			id := filepath.Base(folder)
 			s.create(download(id, origin.URL+c.path, filepath.Join(folder, "given")))

@@ -9,18 +9,18 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// contentSize is the size of what origins serve here: a part and a bit, since the
-// origins compute it and the tests verify it many times over.
+// contentSize is the size of the origins' content. It is only slightly more than one part, because
+// the content is generated and verified many times.
 const contentSize = 18<<20 + 12345
 
-// originCase is an origin that misbehaves, and what must come of it.
+// originCase is a misbehaving origin and the expected outcome.
 type originCase struct {
 	name     string
 	behavior webtest.Behavior
 	// arm prepares the origin further.
 	arm  func(o *webtest.Origin)
 	args []string
-	// code is that of the failure, "" when the content must arrive.
+	// code is the expected error code, "" if the content must arrive.
 	code string
 }
 
@@ -95,9 +95,8 @@ func changeAlways(o *webtest.Origin) {
 	}
 }
 
-// TestOrigins downloads from origins that misbehave, to a file and to S3. The
-// content arrives whole, or the command says why not; either way nothing else
-// is left.
+// TestOrigins downloads from misbehaving origins, to a file and to S3. Either the complete content
+// arrives or the command reports the cause; in both cases nothing else is left.
 func TestOrigins(t *testing.T) {
 	t.Parallel()
 	for i, c := range originCases() {
@@ -119,8 +118,8 @@ func TestOrigins(t *testing.T) {
 					dest.empty(t)
 					return
 				}
-				// Answers that began before a change go on with what they began with, so
-				// that either version may arrive, but one as a whole.
+				// Responses that began before a change continue with the old content. Either
+				// version may arrive, but never a mixture.
 				first := webtest.Content{Seed: 3, Generation: 1, Size: contentSize}
 				dest.holds(t, first, o.Content())
 			})
@@ -137,7 +136,7 @@ func fetch(t *testing.T, dest destination, source string, args ...string) result
 	}, args)...)
 }
 
-// judge compares how a command ended with the code of a failure, or none.
+// judge checks that a command failed with the wanted code, or succeeded if want is "".
 func judge(t *testing.T, got result, want string) {
 	t.Helper()
 	exit := 0

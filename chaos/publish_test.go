@@ -8,7 +8,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestChecksum publishes nothing that is not what was declared.
+// TestChecksum checks that content is published only if it matches the expected checksum.
 func TestChecksum(t *testing.T) {
 	t.Parallel()
 	for kind, make := range destinations {
@@ -32,8 +32,7 @@ func TestChecksum(t *testing.T) {
 	}
 }
 
-// TestIfExists meets a result that is there already, and one that appears while
-// the download runs.
+// TestIfExists covers a destination that already exists, and one that appears during the download.
 func TestIfExists(t *testing.T) {
 	t.Parallel()
 	old := []byte("what was there before")
@@ -42,7 +41,7 @@ func TestIfExists(t *testing.T) {
 			name string
 			args []string
 			code string
-			// late: it appears in the middle of the download.
+			// late makes the destination appear in the middle of the download.
 			late, replaced bool
 		}{
 			{name: "default", code: "dest.exists"},

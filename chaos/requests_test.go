@@ -23,7 +23,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestBadRequests sends requests that are wrong whatever they ask for.
+// TestBadRequests sends requests that are invalid regardless of their content.
 func TestBadRequests(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -119,8 +119,8 @@ func TestBadFraming(t *testing.T) {
 	s.healthy()
 }
 
-// TestTwoLengths hides a request behind one whose header and chunks disagree
-// about where it ends: it is not carried out, in whichever order they come.
+// TestTwoLengths hides a request behind another whose header and chunks disagree about its end. The
+// hidden request is not executed, in either order of the headers.
 func TestTwoLengths(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -157,7 +157,7 @@ func TestTwoLengths(t *testing.T) {
 	s.healthy()
 }
 
-// code is the stable code of a call, "" when it went well.
+// code returns the stable error code of a call, or "" on success.
 func (s *server) code(procedure, body string) string {
 	s.t.Helper()
 	status, answer := s.call(procedure, body)
@@ -228,7 +228,7 @@ func TestIdempotence(t *testing.T) {
 	s.healthy()
 }
 
-// TestBadPlaces sends downloads to places that are no file of the root.
+// TestBadPlaces uses destinations that are not files below the root.
 func TestBadPlaces(t *testing.T) {
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 15})
@@ -297,8 +297,8 @@ func TestBadPlaces(t *testing.T) {
 	s.healthy()
 }
 
-// TestBadAnswers reads from origins whose answers break a declaration or HTTP
-// itself: the transfer fails with the code that says so, and there is no file.
+// TestBadAnswers reads from origins whose responses violate a declaration or HTTP itself. The
+// transfer fails with the matching code, and leaves no file.
 func TestBadAnswers(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)

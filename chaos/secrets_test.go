@@ -15,13 +15,12 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// placed is the secret of one place where one can be given: each is another, so
-// that a leak names where it came from.
+// placed returns a distinct secret for each place that can hold one, so that a leak shows its
+// origin.
 func placed(where string) string { return "SECRET-" + where + "-8d1f" }
 
-// TestSecrets gives a secret in every place that can hold one, runs transfers
-// that end in every way, and looks for it in everything that is printed, logged,
-// served and stored.
+// TestSecrets puts a secret in every place that can hold one, and runs transfers with every kind of
+// end. It searches for the secrets in all output, logs, responses and stored data.
 func TestSecrets(t *testing.T) {
 	t.Parallel()
 	h := newHaystack(t)
@@ -71,7 +70,7 @@ func TestSecrets(t *testing.T) {
 	}
 	h.look(s)
 
-	// Killed in the middle, its record must still know them.
+	// After a kill in the middle of the transfer, the record must still have the secrets.
 	killed := secret("killed", "/f", "file://"+s.file("killed"))
 	killed.Method, killed.Body, killed.Mirrors = "GET", nil, nil
 	o.ResetLedger()
@@ -103,7 +102,7 @@ func TestSecrets(t *testing.T) {
 	h.search()
 }
 
-// TestSecretsOfCommands does the same with commands that do the work themselves.
+// TestSecretsOfCommands is like TestSecrets, for commands that run transfers without a server.
 func TestSecretsOfCommands(t *testing.T) {
 	t.Parallel()
 	h := newHaystack(t)
@@ -138,8 +137,8 @@ func TestSecretsOfCommands(t *testing.T) {
 	h.search()
 }
 
-// TestWrongSecretsKey starts a server with another key than its records were
-// sealed with: the transfers that need it say so, and the server lives.
+// TestWrongSecretsKey starts a server with a different key than its records were sealed with. The
+// transfers that need the key report that, and the server keeps running.
 func TestWrongSecretsKey(t *testing.T) {
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: 1000, Seed: 13})
@@ -186,7 +185,7 @@ type haystack struct {
 
 func newHaystack(t *testing.T) *haystack { return &haystack{t: t, texts: map[string]string{}} }
 
-// secretFile writes a file that is the secret's own place.
+// secretFile writes a file that is allowed to contain the secret.
 func (h *haystack) secretFile(name, text string) string {
 	h.t.Helper()
 	path := filepath.Join(h.t.TempDir(), name)
@@ -248,7 +247,7 @@ func (h *haystack) look(s *server) {
 	h.texts["metrics"] = h.metrics(s)
 }
 
-// metrics reads /metrics, which wants the token too.
+// metrics reads /metrics, which also requires the token.
 func (h *haystack) metrics(s *server) string {
 	h.t.Helper()
 	text := s.fetch("/metrics", h.token)

@@ -10,9 +10,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestSecretsOfWatches follows transfers that hold secrets while they run: from
-// before they start, over a failure, a redirect and a pause, to their ends. They
-// are slow enough for lines of progress in between.
+// TestSecretsOfWatches watches transfers with secrets from before their start to their end, through
+// a failure, a redirect and a pause. The transfers are slow enough to produce progress lines.
 func TestSecretsOfWatches(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -82,8 +81,8 @@ func (h *haystack) watch(s *server, ids []string) map[string]*nodes.Process {
 	return watches
 }
 
-// followed takes what a command has printed to its end, and makes sure that it
-// was there to see something: progress, and of several transfers each.
+// followed collects a command's complete output, and checks that the output shows progress and each
+// of the transfers.
 func (h *haystack) followed(name string, w *nodes.Process, ids []string) {
 	h.t.Helper()
 	got := wait(h.t, w)

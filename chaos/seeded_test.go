@@ -14,12 +14,12 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// seededBugs are mistakes that a program like this invites, to prove that the
-// checks see them. Each is a patch of the source in testdata/bugs.
+// seededBugs are typical bugs for a program like this, and prove that the checks detect them. Each
+// is a source patch in testdata/bugs.
 var seededBugs = []struct {
 	name string
-	// promise is the id of the one that the bug breaks, kinds are faults that bring it
-	// out.
+	// promise is the id of the promise that the bug breaks; kinds are the faults that expose the
+	// bug.
 	promise string
 	kinds   []string
 }{
@@ -115,7 +115,7 @@ func buildSeeded(t *testing.T, name string) string {
 	return bin
 }
 
-// TestSeededBugsAreSeen has a mix complain of nodes with each bug.
+// TestSeededBugsAreSeen checks that a mix reports a violation for each seeded bug.
 func TestSeededBugsAreSeen(t *testing.T) {
 	long(t)
 	for _, b := range seededBugs {

@@ -18,8 +18,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestStopAndGoOn stops a server in the middle of a transfer: it ends well, and its
-// successor goes on with what is safe.
+// TestStopAndGoOn stops a server in the middle of a transfer. The server exits cleanly, and its
+// successor resumes from the safely stored data.
 func TestStopAndGoOn(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -131,8 +131,8 @@ func TestServeRefuses(t *testing.T) {
 	running.healthy()
 }
 
-// TestDiskFull downloads to a disk that is too small: nothing short is
-// published, the reason is shown, and it goes on when there is room.
+// TestDiskFull downloads to a disk that is too small. No truncated file is published, the reason is
+// shown, and the download resumes when space is free.
 func TestDiskFull(t *testing.T) {
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("a small disk can be made on Linux by root only")
@@ -167,7 +167,7 @@ func TestDiskFull(t *testing.T) {
 	s.healthy()
 }
 
-// TestDeadStore submits to an S3 endpoint where nobody listens.
+// TestDeadStore submits to an S3 endpoint without a listener.
 func TestDeadStore(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -206,8 +206,8 @@ func TestDeadStore(t *testing.T) {
 	s.healthy()
 }
 
-// TestCarelessUmask runs a server and a command that were started without any
-// umask: nobody else may read what is theirs, nor write their results.
+// TestCarelessUmask runs a server and a command with umask 0. Other users must be able neither to
+// read their private files nor to write their results.
 func TestCarelessUmask(t *testing.T) {
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 17, Behavior: webtest.Behavior{Rate: 16 << 20}})
@@ -236,7 +236,7 @@ func TestCarelessUmask(t *testing.T) {
 		if err := o.WaitServed(t.Context(), contentSize/2); err != nil {
 			t.Fatal(err)
 		}
-		// What is there only while it runs: the socket, the partial file.
+		// The socket and the partial file exist only while the process runs.
 		closedToOthers(t, roots[way], 0o077)
 		closedToOthers(t, filepath.Join(results, way), 0o002)
 		if got := wait(t, get); got.code != 0 {

@@ -11,12 +11,12 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// denials are stores that do not let us write, each in its own words.
+// denials are stores that deny writes, each with a different error.
 var denials = []struct {
 	name, op string
 	fault    s3test.Fault
 	code     string
-	// keeps: what was stored before the refusal is kept for a retry.
+	// keeps is set if the data stored before the denial is kept for a retry.
 	keeps bool
 }{
 	{"right to put only", "HeadObject", s3test.Fault{Status: http.StatusForbidden, Raw: " "}, "", false},
@@ -29,8 +29,8 @@ var denials = []struct {
 	{"versioned bucket", "", s3test.Fault{Header: http.Header{"X-Amz-Version-Id": {"v1"}}}, "", false},
 }
 
-// TestStoresThatDeny writes to them through a server and with a command. What
-// they refuse is not asked for again, the cause is shown, and nothing is left.
+// TestStoresThatDeny writes to stores that deny writes, through a server and with a command. A
+// denied request is not repeated, the cause is shown, and nothing is left.
 func TestStoresThatDeny(t *testing.T) {
 	t.Parallel()
 	o := webtest.New(t, webtest.Options{Size: contentSize, Seed: 18})
@@ -80,7 +80,8 @@ func TestStoresThatDeny(t *testing.T) {
 	}
 }
 
-// goesOn retries the transfer once its store takes it: nothing is fetched again.
+// goesOn retries the transfer once its store accepts writes, and checks that nothing is fetched
+// again.
 func goesOn(t *testing.T, s *server, o *webtest.Origin) {
 	t.Helper()
 	if _, err := s.Retry(t.Context(), "t"); err != nil {

@@ -96,8 +96,8 @@ func differences(got, want map[string]string) (paths []string) {
 }
 
 // TestSyncOutlivesItsNodes changes a seeded tree, syncs it with --delete, and kills two of three
-// nodes while files are copied or deleted. A run that succeeds leaves equal trees and the files of
-// others; a run in which a file fails deletes nothing.
+// nodes while files are copied or deleted. A successful run leaves equal trees and keeps files that
+// it did not create; a run in which a file fails deletes nothing.
 func TestSyncOutlivesItsNodes(t *testing.T) {
 	if os.Getenv("GODWIT_TEST_LONG") != "1" {
 		t.Skip("long: set GODWIT_TEST_LONG=1")

@@ -61,8 +61,8 @@ func completedElsewhere(ctx context.Context, t *testing.T, c *nodes.Cluster, id 
 	}
 }
 
-// TestAnotherNodeGoesOn kills the node of three that runs a download: another one
-// completes it, and does not begin again.
+// TestAnotherNodeGoesOn kills the one of three nodes that runs a download. Another node completes
+// the download without restarting it.
 func TestAnotherNodeGoesOn(t *testing.T) {
 	t.Parallel()
 	const size = 40 * mib
@@ -89,14 +89,14 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 	if err := origin.Content().Verify(bytes.NewReader(fake.Objects()["results/big"])); err != nil {
 		t.Error(err)
 	}
-	// Less than what was served before: parts in flight, and what lay in buffers.
+	// Allow for parts in flight and buffered bytes, which are less than the bytes served before.
 	if again := origin.BytesServed() - size; again > 24*mib {
 		t.Errorf("%d bytes were fetched twice", again)
 	}
 }
 
-// TestAnotherNodeGoesOnWithFiles is the same of transfers from and to file servers, which
-// all run on the node that is killed at half.
+// TestAnotherNodeGoesOnWithFiles is like TestAnotherNodeGoesOn, for transfers from and to file
+// servers. All of them run on the node that is killed halfway.
 func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 	long(t)
 	t.Parallel()
@@ -144,7 +144,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", name, err, c.Tails())
 		}
 	}
-	// Each transfer crawls once it is at half, so that none ends while another lags.
+	// Each transfer slows down at the halfway point, so that none ends while another lags.
 	fast := map[string]*atomic.Int64{}
 	for _, at := range all {
 		limit(at.name, rate)
@@ -182,7 +182,7 @@ func TestAnotherNodeGoesOnWithFiles(t *testing.T) {
 		}
 		again := at.moved.Load() - size
 		t.Logf("%s: %.1f MiB were moved twice", at.name, float64(again)/mib)
-		// Parts in flight, and what lay in buffers. To begin again would cost half of it all.
+		// Allow for parts in flight and buffered bytes. A restart would cost half of the total.
 		if again > 32*mib {
 			t.Errorf("%s: %d bytes were moved twice", at.name, again)
 		}

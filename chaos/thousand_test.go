@@ -15,9 +15,9 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestThousand submits a thousand transfers at once to a node with a small
-// budget. All complete, a list pages through each of them once, and memory stays
-// under the budget, 64 MiB, and 2 KB for each queued transfer.
+// TestThousand submits a thousand transfers together to a node with a small memory budget. All
+// complete, and a paged list returns each once. Memory stays below the budget plus 64 MiB plus 2 KB
+// per queued transfer.
 func TestThousand(t *testing.T) {
 	long(t)
 	const transfers = 1000

@@ -11,8 +11,7 @@ import (
 	"godwit/cluster"
 )
 
-// convergence is how long gossip may take, in virtual time, to tell everybody
-// something new.
+// convergence is how long gossip may take, in virtual time, to spread an update to all nodes.
 const convergence = 10 * time.Second
 
 // together starts n nodes and waits until they see each other.
@@ -97,8 +96,8 @@ func TestCrashIsSeenAtOnce(t *testing.T) {
 	})
 }
 
-// TestCrashBeforeItIsWatched: a port that was never open may be blocked by a firewall, so it may
-// take gossip to find its node dead.
+// TestCrashBeforeItIsWatched covers a port that was never seen open. A firewall may block such a
+// port, so detecting the node's death may need gossip.
 func TestCrashBeforeItIsWatched(t *testing.T) {
 	inBubble(t, 15, func(t *testing.T, w *world) {
 		nodes := w.startMany(5)
@@ -155,8 +154,8 @@ func TestPartitionHeals(t *testing.T) {
 	}
 }
 
-// TestShortSilenceIsForgiven: a node that answers again before it would be given up is
-// never published as dead, although others may have accused it by then.
+// TestShortSilenceIsForgiven checks that a node that responds again in time is never published as
+// dead, even if other nodes have suspected it.
 func TestShortSilenceIsForgiven(t *testing.T) {
 	inBubble(t, 18, func(t *testing.T, w *world) {
 		nodes := together(w, 20)
@@ -233,7 +232,7 @@ func TestNodeComesBackWithANewEpoch(t *testing.T) {
 	})
 }
 
-// seenAs tells whether all nodes see a member alive under an incarnation.
+// seenAs reports whether all nodes see a member alive under an incarnation.
 func seenAs(nodes []*process, name, incarnation string) bool {
 	for _, p := range nodes {
 		if m := p.member(name); m.Incarnation != incarnation || m.State != cluster.StateAlive || m.Gone {
@@ -351,7 +350,7 @@ func TestUpdateWhileLeaving(t *testing.T) {
 	})
 }
 
-// TestLeavingWhileAnotherJoins: whoever is joining learns that a node leaves, too.
+// TestLeavingWhileAnotherJoins checks that a joining node also learns that a node leaves.
 func TestLeavingWhileAnotherJoins(t *testing.T) {
 	for after := time.Duration(0); after <= 20*time.Millisecond; after += time.Millisecond {
 		t.Run(after.String(), func(t *testing.T) {

@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// hear tells an instanceTable of an instance of epoch 1 on the host 10.0.0.<host>.
+// hear adds an instance of epoch 1 on the host 10.0.0.<host> to an instanceTable.
 func hear(l *instanceTable, id string, host byte) {
 	l.alive(id, net.IPv4(10, 0, 0, host), 7482, Meta{Epoch: 1}, false)
 }
 
-// standings are all instances of a table in short.
+// standings returns a summary of all instances in a table.
 func standings(l *instanceTable, keep time.Duration) string {
 	var words []string
 	for _, known := range l.snapshot(keep) {

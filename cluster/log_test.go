@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// written returns what a logger at a level writes of some lines of memberlist,
-// one "LEVEL text" each.
+// written returns the output of a logger at a level for some memberlist lines, each as "LEVEL
+// text".
 func written(level slog.Level, write func(*log.Logger)) []string {
 	var out bytes.Buffer
 	handler := slog.NewTextHandler(&out, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {

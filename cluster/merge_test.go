@@ -33,7 +33,7 @@ func (l instance) called(id, incarnation string) instance {
 	return l
 }
 
-// TestStanding is the table of what gossip says and what the watcher has seen.
+// TestStanding covers each combination of gossip state and watcher state.
 func TestStanding(t *testing.T) {
 	for _, tc := range []struct {
 		gossip string
@@ -95,8 +95,8 @@ func TestWhichLifeCounts(t *testing.T) {
 	}
 }
 
-// TestNewIncarnationIsAlive: what the watcher has seen is of one incarnation at
-// one address.
+// TestNewIncarnationIsAlive checks that the watcher's state applies only to one incarnation at one
+// address.
 func TestNewIncarnationIsAlive(t *testing.T) {
 	before := someInstance("n1", 1)
 	seen := map[connKey]connState{before.key(): refused}

@@ -40,15 +40,14 @@ func onSockets(t *testing.T, name string, seeds []string, change ...func(*cluste
 	return c, listener, topologies
 }
 
-// port is a listener whose connections break when it closes, as those of a
-// process do that ends.
+// port is a listener whose connections break when it closes, as when a process exits.
 type port struct {
 	net.Listener
 	// visited receives a value for each of the first connections.
 	visited chan struct{}
 }
 
-// awaitVisits returns after n connections. Only a port that was open counts as closed.
+// awaitVisits waits for n connections. A port is considered closed only if it was seen open before.
 func (p *port) awaitVisits(t *testing.T, n int) {
 	t.Helper()
 	for range n {
@@ -88,7 +87,7 @@ func (p *port) accept() {
 	}
 }
 
-// patience is when a test that waits in real time gives up.
+// patience is the timeout for waits in real time.
 const patience = time.Minute
 
 // until reads topologies until one has the view.
@@ -128,7 +127,8 @@ func TestOnSocketsAKillIsSeen(t *testing.T) {
 	until(t, seen3, "n1 n2:DEAD,gone n3")
 }
 
-// TestOnSocketsTheListenerIsTheProof: gossip still says that the node is alive.
+// TestOnSocketsTheListenerIsTheProof checks that a closed listener marks a node as dead while
+// gossip still considers it alive.
 func TestOnSocketsTheListenerIsTheProof(t *testing.T) {
 	n1, _, seen1 := onSockets(t, "n1", nil)
 	_, listener2, seen2 := onSockets(t, "n2", []string{seedOf(n1)})

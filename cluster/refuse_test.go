@@ -10,8 +10,8 @@ import (
 	"godwit/cluster"
 )
 
-// undisturbed runs something and fails the test when the given nodes publish
-// anything meanwhile or within the minutes after it.
+// undisturbed calls run, and fails the test if the given nodes publish a topology meanwhile or in
+// the following minutes.
 func undisturbed(w *world, nodes []*process, run func()) {
 	w.t.Helper()
 	time.Sleep(time.Minute)
@@ -90,8 +90,8 @@ func TestForeignersAreRefused(t *testing.T) {
 	}
 }
 
-// TestForeignersThatMeetLaterStayApart: neither side could check the other when
-// it started, and both have each other among their seeds.
+// TestForeignersThatMeetLaterStayApart covers incompatible nodes that have each other as seeds, but
+// could not check each other at their start.
 func TestForeignersThatMeetLaterStayApart(t *testing.T) {
 	inBubble(t, 21, func(t *testing.T, w *world) {
 		w.network.Partition([]string{"10.0.0.2", "10.0.0.4"})
@@ -211,8 +211,8 @@ func TestNameThatIsTaken(t *testing.T) {
 	})
 }
 
-// TestNameTakenUnseen: two nodes of one name meet after both have started. The
-// later epoch counts for everybody, and the other one fails.
+// TestNameTakenUnseen lets two nodes with the same name meet after both have started. The later
+// epoch takes precedence on all nodes, and the other node fails.
 func TestNameTakenUnseen(t *testing.T) {
 	inBubble(t, 27, func(t *testing.T, w *world) {
 		nodes := together(w, 4)

@@ -7,8 +7,8 @@ import (
 	"godwit/cluster"
 )
 
-// TestSeedReturns has the only seed leave in good order and start again with nobody to join:
-// the others find it.
+// TestSeedReturns lets the only seed leave gracefully and restart without any node to join. The
+// other nodes find it.
 func TestSeedReturns(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, w *world) {
 		alone := func(c *cluster.Config) { c.Seeds = nil }

@@ -10,18 +10,16 @@ import (
 	"godwit/cluster"
 )
 
-// script does things to a cluster by chance, as a seed has it, and knows how the
-// cluster has to look afterwards.
+// script applies seeded random operations to a cluster, and tracks the expected state.
 type script struct {
 	*world
 	random *rand.Rand
-	// running are the processes by name, epochs the instances that each name has had.
+	// running has the processes by name; epochs counts the instances of each name.
 	running map[string]*process
 	epochs  map[string]uint64
 }
 
-// seed is the node that is always there: without one, nodes that have never met
-// do not find each other.
+// seed is the node that always runs. Without it, nodes that have never met cannot find each other.
 const seed = "n9"
 
 // find lets a node look for the seed.
@@ -88,8 +86,8 @@ func (s *script) step() {
 	time.Sleep(time.Duration(s.random.Int64N(int64(8 * time.Second))))
 }
 
-// agreed tells whether every running node sees every running node as it is, and
-// nobody else alive.
+// agreed reports whether every running node sees every running node in its current state, and no
+// other node as alive.
 func (s *script) agreed() bool {
 	for _, p := range s.running {
 		topology := p.Topology()

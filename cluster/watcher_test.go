@@ -13,27 +13,26 @@ import (
 	"time"
 )
 
-// far is the far end that a watcher dials: each attempt gets what is set at that
-// moment.
+// far is the remote end that a watcher dials. Each attempt gets the currently configured result.
 type far struct {
 	mu    sync.Mutex
 	err   error
 	conns []net.Conn
 	dials int
-	// same is what the far end's gossip answers.
+	// same is the result of the gossip identity check.
 	same bool
-	// silent: connections end because the far end is lost. Dialling it hangs.
+	// silent makes connections end as if the remote host were lost, and makes dials hang.
 	silent bool
 }
 
-// answer sets what attempts get from now on, nil for a connection.
+// answer sets the result of future attempts; nil means a connection.
 func (f *far) answer(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.err = err
 }
 
-// identify sets what the far end's gossip answers from now on.
+// identify sets the result of future gossip identity checks.
 func (f *far) identify(same bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -74,8 +73,8 @@ func (f *far) dial(ctx context.Context, _ string) (net.Conn, error) {
 	return near, nil
 }
 
-// silentConn is a connection whose far end no longer answers the kernel's probes once it
-// is closed.
+// silentConn is a connection that, once closed, behaves as if the remote end had stopped responding
+// to keepalive probes.
 type silentConn struct{ net.Conn }
 
 func (c silentConn) Read(b []byte) (int, error) {
@@ -271,8 +270,8 @@ func TestWitnessWatchesWhoCounts(t *testing.T) {
 	})
 }
 
-// TestWitnessDialsAgainWhenGossipGivesUp: the host may have gone without a word
-// and be back without the process.
+// TestWitnessDialsAgainWhenGossipGivesUp covers a host that vanishes silently and returns without
+// the process.
 func TestWitnessDialsAgainWhenGossipGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -54,9 +54,8 @@ type process struct {
 	published []cluster.Topology
 }
 
-// inBubble runs a test in virtual time, on a network whose chances follow from
-// a seed. At the end all nodes end, and what still waits for a deadline of its
-// own gets the time for it.
+// inBubble runs a test in virtual time, on a network whose random decisions are determined by seed.
+// At the end it stops all nodes and lets pending deadlines expire.
 func inBubble(t *testing.T, seed uint64, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, network: clustertest.NewNetwork(seed), nodes: make(map[string]*process)}
@@ -84,8 +83,8 @@ func (w *world) start(name string, epoch uint64, change ...func(*cluster.Config)
 	return p
 }
 
-// try begins an instance of a node called name, or name/host where it runs on another
-// host than the one that follows from its name. Node n7 runs on 10.0.0.7.
+// try starts an instance of the node called name. Node n7 runs on 10.0.0.7; the form name/host
+// selects a different host.
 func (w *world) try(name string, epoch uint64, change ...func(*cluster.Config)) (*process, error) {
 	w.t.Helper()
 	name, host, _ := strings.Cut(name, "/")
@@ -117,7 +116,7 @@ func (w *world) try(name string, epoch uint64, change ...func(*cluster.Config)) 
 	return p, nil
 }
 
-// serve accepts connections and holds them, saying nothing.
+// serve accepts connections and holds them without sending anything.
 func serve(l net.Listener) {
 	for {
 		conn, err := l.Accept()
@@ -131,7 +130,7 @@ func serve(l net.Listener) {
 	}
 }
 
-// crash ends a process without a word.
+// crash ends a process without notice.
 func (w *world) crash(p *process) {
 	w.network.Crash(p.host)
 	if err := p.Close(); err != nil {
@@ -184,7 +183,7 @@ func (w *world) within(d time.Duration, what string, condition func() bool) time
 	return time.Since(began)
 }
 
-// all tells whether each of some nodes sees exactly the given view.
+// all reports whether each of the nodes sees exactly the given view.
 func all(nodes []*process, want string) bool {
 	for _, p := range nodes {
 		if view(p.Topology()) != want {
@@ -210,7 +209,7 @@ func view(t cluster.Topology) string {
 	return strings.Join(words, " ")
 }
 
-// names are those of nodes as view shows them when all are alive.
+// names returns the view in which all the given nodes are alive.
 func names(nodes []*process) string {
 	var list []string
 	for _, p := range nodes {
@@ -220,7 +219,7 @@ func names(nodes []*process) string {
 	return strings.Join(list, " ")
 }
 
-// hosts are those of nodes.
+// hosts returns the hosts of the nodes.
 func hosts(nodes []*process) []string {
 	var list []string
 	for _, p := range nodes {
@@ -229,7 +228,7 @@ func hosts(nodes []*process) []string {
 	return list
 }
 
-// member returns what a node sees of another, the zero value when it sees none.
+// member returns this node's view of another member, or the zero value if the member is unknown.
 func (p *process) member(name string) cluster.Member {
 	for _, m := range p.Topology().Members {
 		if m.Name == name {
@@ -239,14 +238,14 @@ func (p *process) member(name string) cluster.Member {
 	return cluster.Member{}
 }
 
-// note keeps what was published.
+// note records a published topology.
 func (p *process) note(t cluster.Topology) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.published = append(p.published, t)
 }
 
-// history returns what was published.
+// history returns the published topologies.
 func (p *process) history() []cluster.Topology {
 	p.mu.Lock()
 	defer p.mu.Unlock()

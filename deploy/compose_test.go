@@ -29,8 +29,7 @@ type project struct {
 	client  *client.Client
 }
 
-// up starts three nodes under a name of their own, and takes everything away
-// again at the end of the test.
+// up starts three nodes under a unique project name, and removes everything at the end of the test.
 func up(t *testing.T, settings ...string) *project {
 	t.Helper()
 	p := &project{name: fmt.Sprintf("godwit-test-%d-%s", os.Getpid(), strings.ToLower(strings.ReplaceAll(t.Name(), "/", "-")))}
@@ -100,7 +99,7 @@ func (p *project) compose(t *testing.T, args ...string) string {
 	return out
 }
 
-// container is the id of a service's one, running or not.
+// container returns the id of a service's container, running or not.
 func (p *project) container(t *testing.T, service string) string {
 	t.Helper()
 	id := docker(t, "ps", "-aq", "--filter", "label=com.docker.compose.project="+p.name, "--filter", "label=com.docker.compose.service="+service)
@@ -130,8 +129,8 @@ func (p *project) log(ctx context.Context, service string) string {
 	return out
 }
 
-// slowOrigin is this process: containers reach it as host.docker.internal. One
-// connection takes half a minute, so that there is time to kill.
+// slowOrigin starts an origin in this process, which containers reach as host.docker.internal. A
+// download on one connection takes half a minute, which leaves time for a kill.
 func slowOrigin(t *testing.T) *webtest.Origin {
 	t.Helper()
 	return webtest.New(t, webtest.Options{
@@ -144,8 +143,8 @@ func seenByContainers(origin *webtest.Origin, path string) string {
 	return "http://" + net.JoinHostPort("host.docker.internal", port) + path
 }
 
-// handOver downloads from a slow origin, kills the container that does it
-// mid-way, and wants the other ones to bring the whole content.
+// handOver downloads from a slow origin, kills the downloading container midway, and checks that
+// the other containers complete the content.
 func handOver(t *testing.T, p *project, destination string) {
 	origin := slowOrigin(t)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -197,7 +196,7 @@ func handOver(t *testing.T, p *project, destination string) {
 	p.awaitHealthy(t, owner)
 }
 
-// contained looks at what the engine holds the nodes to.
+// contained checks the restrictions that the container engine imposes on the nodes.
 func contained(t *testing.T, p *project) {
 	for _, name := range nodeNames {
 		if got := p.inspect(t, name, "{{.HostConfig.ReadonlyRootfs}} {{.Config.User}} {{.HostConfig.CapDrop}} {{.HostConfig.SecurityOpt}}"); got != "true 65532:65532 [ALL] [no-new-privileges:true]" {
@@ -213,7 +212,7 @@ func contained(t *testing.T, p *project) {
 	}
 }
 
-// drained stops the nodes as a machine that is switched off does.
+// drained stops the nodes as a machine shutdown does.
 func drained(t *testing.T, p *project) {
 	for _, name := range nodeNames {
 		docker(t, "stop", "-t", "40", p.container(t, name))
@@ -223,9 +222,9 @@ func drained(t *testing.T, p *project) {
 	}
 }
 
-// complaints looks for lines that no kill explains. What the gossip library says of
-// others that do not answer is explained; a node that is up before its S3 server
-// gives up, and is started again.
+// complaints returns the log lines that no kill explains. It ignores the gossip library's messages
+// about unresponsive nodes, and a node that exits and is restarted because it started before its S3
+// server.
 func complaints(log string) []string {
 	var found []string
 	for line := range strings.Lines(log) {

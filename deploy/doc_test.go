@@ -1,4 +1,4 @@
-// Package deploy_test tries what this folder ships: that rules and dashboard name
-// metrics that a node has, that both Dockerfiles make the same image and, where an
-// engine answers, that three nodes in containers lose nothing when one is killed.
+// Package deploy_test tests the files that this folder ships. It checks that the rules and the
+// dashboard use existing metrics, and that both Dockerfiles build the same image. If a container
+// engine is available, it checks that three nodes in containers lose nothing when one is killed.
 package deploy_test

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// patience bounds what a test waits for; nothing is measured.
+// patience is the timeout for waits. It is not a performance limit.
 const patience = 2 * time.Minute
 
-// look is how often is asked again.
+// look is the polling interval.
 const look = 100 * time.Millisecond
 
-// needEngine skips a test that starts containers where that was not asked for.
+// needEngine skips a test that starts containers, unless such tests are enabled.
 func needEngine(t *testing.T) {
 	t.Helper()
 	if os.Getenv("GODWIT_TEST_DOCKER") == "" {
@@ -45,7 +45,7 @@ func composeCommand() []string {
 	return nil
 }
 
-// await asks until the answer is yes.
+// await polls until done returns true.
 func await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -83,8 +83,7 @@ func tryDocker(t *testing.T, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// image builds one of the images, and leaves it: layers and compiled packages are
-// used again.
+// image builds one of the images and keeps it, so that layers and compiled packages are reused.
 func image(t *testing.T, kind string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "./image.sh", kind)

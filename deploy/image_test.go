@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// settings are the instructions of the last stage that say how the image runs.
+// settings returns the instructions of the last stage that determine how the image runs.
 func settings(t *testing.T, path string) []string {
 	t.Helper()
 	text := strings.ReplaceAll(string(read(t, path)), "\\\n", " ")
@@ -23,7 +23,7 @@ func settings(t *testing.T, path string) []string {
 	return found
 }
 
-// Who has a registry and who has none gets the same image.
+// Users get the same image with and without a registry.
 func TestDockerfilesAgree(t *testing.T) {
 	built, packed := settings(t, "Dockerfile"), settings(t, "local.Dockerfile")
 	if !slices.Equal(built, packed) || len(built) < 8 {
@@ -31,8 +31,8 @@ func TestDockerfilesAgree(t *testing.T) {
 	}
 }
 
-// Both are built by the same Go command, and the builder is no older than the
-// module asks for.
+// Both binaries are built by the same Go command, and the builder's Go version is at least the one
+// that the module requires.
 func TestDockerfileBuildsAsTheScriptDoes(t *testing.T) {
 	dockerfile, script := string(read(t, "Dockerfile")), string(read(t, "image.sh"))
 	for _, part := range []string{"CGO_ENABLED=0", "-trimpath", `-ldflags "-s -w -X main.version=$`, "./cmd/godwit", "etc/passwd", "ca-certificates.crt"} {

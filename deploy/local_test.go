@@ -35,7 +35,7 @@ func (l local) run(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// call is a command of a client, with what the script has written for one.
+// call runs a client command with the settings that the script has written for clients.
 func (l local) call(t *testing.T, command string) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "bash", "-c", `. "$1"; shift; eval "$@"`, "call", filepath.Join(l.home, "env"),
@@ -95,7 +95,7 @@ func try(t *testing.T, l local, flags []string, origin string, content []byte) {
 	if err != nil || !bytes.Equal(got, content) {
 		t.Errorf("the result has %d bytes, %v", len(got), err)
 	}
-	// The second time it starts what is missing, as it was.
+	// The second "up" starts the missing nodes with their previous state.
 	if out := l.run(t, "up"); strings.Count(out, "ALIVE") != 3 {
 		t.Errorf("started again:\n%s", out)
 	}

@@ -96,7 +96,7 @@ func queries(t *testing.T) map[string][]string {
 	return found
 }
 
-// scrape is what Prometheus is told by a node that has done nothing yet.
+// scrape returns the metrics of a node that has done nothing yet.
 func scrape(t *testing.T) string {
 	t.Helper()
 	n, err := node.New(config.Config{
@@ -118,7 +118,7 @@ func scrape(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Asked again while the node starts.
+	// This call is retried while the node starts.
 	if _, err := c.Nodes(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ var (
 	matcher    = regexp.MustCompile(`([a-z]+)(=~|=|!=|!~)"([^"]*)"`)
 )
 
-// missing says what an expression asks for that a node does not have.
+// missing returns the names in an expression that a node's metrics lack.
 func missing(expr, metrics string) []string {
 	var out []string
 	for _, name := range metricName.FindAllString(expr, -1) {
@@ -203,7 +203,7 @@ func TestMissingMetricsAreNoticed(t *testing.T) {
 	}
 }
 
-// Who is woken by a rule is told what it means and what to do.
+// Each alert explains its meaning and the action to take.
 func TestAlertsAreExplained(t *testing.T) {
 	page := string(read(t, alertsPage))
 	named := map[string]bool{}

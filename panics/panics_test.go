@@ -30,7 +30,7 @@ func TestPanicReachesSupervisorBeforeWaiter(t *testing.T) {
 func TestPanicWithoutWaiterReachesSupervisor(t *testing.T) {
 	reported := make(chan *panics.Error)
 	panics.Go(panics.WithSupervisor(t.Context(), func(e *panics.Error) { reported <- e }), func() { panic(io.EOF) })
-	// The value is not unwrapped: a panic must not pass for the end of a file.
+	// The value is not unwrapped, so that a panic cannot be mistaken for io.EOF.
 	if e := <-reported; errors.Is(e, io.EOF) {
 		t.Errorf("%v matches its value", e)
 	}

@@ -20,8 +20,8 @@ type openSealer struct{}
 func (openSealer) Seal(_ string, plain []byte) ([]byte, error)  { return plain, nil }
 func (openSealer) Open(_ string, sealed []byte) ([]byte, error) { return sealed, nil }
 
-// TestLargestCompletionGroup writes a group of as many members as there may be,
-// all of which have failed.
+// TestLargestCompletionGroup writes a group with the maximum number of members, all of which have
+// failed.
 func TestLargestCompletionGroup(t *testing.T) {
 	s := completion.State{
 		Spec: completion.Spec{

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestShelf: what has ended is kept for the whole time, whatever the clock says
-// that wrote the record, and whatever the one says that reads it.
+// TestShelf checks that an ended record is kept for the full period, regardless of the clocks of
+// its writer and its reader.
 func TestShelf(t *testing.T) {
 	const week, year = 7 * 24 * time.Hour, 365 * 24 * time.Hour
 	now := time.Now()
@@ -22,7 +22,7 @@ func TestShelf(t *testing.T) {
 		"written by a clock 5 years ahead":    {-5 * year, week, week},
 		"written by a clock an hour ahead":    {-time.Hour, week, week},
 	} {
-		// As a record has it, without a monotonic reading.
+		// Strip the monotonic reading, as a record does.
 		finished := now.Add(-tc.ago).Round(0)
 		kept := Retention{tc.retention, OverdueGrace}
 		if left := expiryFrom(finished, now, kept).Sub(now); left.Round(time.Millisecond) != tc.left {
@@ -31,7 +31,8 @@ func TestShelf(t *testing.T) {
 	}
 }
 
-// TestBriefNodesDeleteWhatIsOverdue: they are gone before any other time is over.
+// TestBriefNodesDeleteWhatIsOverdue checks that brief nodes delete overdue records immediately,
+// because they exit before any later deadline.
 func TestBriefNodesDeleteWhatIsOverdue(t *testing.T) {
 	const week = 7 * 24 * time.Hour
 	kept, now := Retention{Period: week}, time.Now()

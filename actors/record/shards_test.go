@@ -21,8 +21,8 @@ func (c *countedLists) ListVersions(ctx context.Context, prefix, after string, l
 	return c.RecordStore.ListVersions(ctx, prefix, after, limit)
 }
 
-// TestListShards lists shards of all sizes: each key once, of those that were asked
-// for, and with about one call for each full page.
+// TestListShards lists shards of all sizes. Each key of the requested shards appears once, with
+// about one call per full page.
 func TestListShards(t *testing.T) {
 	store := &countedLists{RecordStore: storagetest.NewMemory()}
 	want := map[int][]string{}

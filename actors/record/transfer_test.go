@@ -22,7 +22,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// testSealer turns bytes around, so that what was not sealed shows.
+// testSealer reverses bytes, so that unsealed data is recognizable.
 type testSealer struct{}
 
 func (testSealer) Seal(name string, p []byte) ([]byte, error) {
@@ -66,7 +66,7 @@ var (
 	anyInt = rapid.IntRange(0, 1<<30)
 )
 
-// anySpec leaves out what the record derives: none of it.
+// anySpec generates random specs.
 var anySpec = rapid.Custom(func(t *rapid.T) request.Spec {
 	return request.Spec{
 		ID: "a", Direction: request.Download, Source: anyWord.Draw(t, "source"),
@@ -162,8 +162,8 @@ var anyState = rapid.Custom(func(t *rapid.T) transfer.State {
 	return s
 })
 
-// TestStateRoundTrip writes any state into a record, over an earlier one, and
-// reads it back: nothing is lost, nothing of the earlier one is left.
+// TestStateRoundTrip writes a random state over an earlier state in a record, and reads it back.
+// Nothing is lost, and nothing of the earlier state remains.
 func TestStateRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rec := NewTransfer("a")
@@ -211,8 +211,7 @@ func show(s transfer.State) string {
 	return strings.ReplaceAll(strings.ReplaceAll(out.String(), "<nil>", ""), "[]", "")
 }
 
-// TestRecordsHideSecrets looks for what a user's request carries in the bytes
-// of its record.
+// TestRecordsHideSecrets searches the bytes of a record for the secrets of the user's request.
 func TestRecordsHideSecrets(t *testing.T) {
 	state := transfer.State{Phase: transfer.PhaseIdle, Spec: request.Spec{
 		ID: "a", Source: "https://user:canary1@h/p?token=canary2", Mirrors: []string{"https://m/?canary3"},
@@ -231,8 +230,8 @@ func TestRecordsHideSecrets(t *testing.T) {
 	}
 }
 
-// TestNoTwoBodiesAreEqual writes the same state twice: an ETag may only be an
-// MD5 of the body.
+// TestNoTwoBodiesAreEqual writes the same state twice. The bodies must differ, because an ETag may
+// be just the MD5 of the body.
 func TestNoTwoBodiesAreEqual(t *testing.T) {
 	state := transfer.State{Spec: request.Spec{ID: "a"}}
 	rec := NewTransfer("a")
@@ -249,8 +248,8 @@ func TestNoTwoBodiesAreEqual(t *testing.T) {
 	}
 }
 
-// FuzzParseRecord feeds arbitrary bytes: a record is read or refused, and the
-// refusal tells nothing of what is in it.
+// FuzzParseRecord feeds arbitrary bytes. A record is either read or rejected, and the error reveals
+// nothing of its content.
 func FuzzParseRecord(f *testing.F) {
 	state := transfer.State{Phase: transfer.PhaseQueued, Spec: request.Spec{
 		ID: "a", Source: "https://user:canary@h/p", Destination: "file:///canary", Size: 5,
@@ -281,8 +280,8 @@ func FuzzParseRecord(f *testing.F) {
 	})
 }
 
-// TestImpossiblePlans refuses records whose checksum is right and whose sizes
-// cannot be: to go on with one would publish less than there is.
+// TestImpossiblePlans checks that records with a correct checksum but impossible sizes are
+// rejected. Resuming from such a record would publish incomplete content.
 func TestImpossiblePlans(t *testing.T) {
 	for name, change := range map[string]func(*recordpb.Generation){
 		"size":      func(g *recordpb.Generation) { g.Size = proto.Int64(-5) },

@@ -19,8 +19,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// full gives every field a value unlike any other's, so that one which is not
-// recorded shows.
+// full gives every field a unique value, so that an unrecorded field is detected.
 func full(v reflect.Value, n *int) {
 	*n++
 	switch v.Kind() {
@@ -60,8 +59,7 @@ func full(v reflect.Value, n *int) {
 	}
 }
 
-// fullState is a state in which everything has a value that a record of its
-// direction keeps.
+// fullState returns a state with a value in every field that a record of this direction stores.
 func fullState(d request.Direction) transfer.State {
 	var s transfer.State
 	n := 0
@@ -79,8 +77,8 @@ func fullState(d request.Direction) transfer.State {
 	return s
 }
 
-// TestEveryFieldIsRecorded writes states in which every field has a value: one
-// that nobody thought of is missing from what is read back.
+// TestEveryFieldIsRecorded writes states in which every field has a value, so that a forgotten
+// field is missing when the state is read back.
 func TestEveryFieldIsRecorded(t *testing.T) {
 	for _, d := range []request.Direction{request.Download, request.Upload} {
 		state := fullState(d)
@@ -120,8 +118,8 @@ func showDeep(s transfer.State) string {
 	return out.String() + show(s)
 }
 
-// TestUploadRecordsHideSecrets looks for what opens the server in the bytes of
-// records and in what other nodes are shown.
+// TestUploadRecordsHideSecrets searches for the server's credentials in the bytes of records and in
+// the snapshots for other nodes.
 func TestUploadRecordsHideSecrets(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
@@ -150,8 +148,8 @@ func TestUploadRecordsHideSecrets(t *testing.T) {
 	}
 }
 
-// TestUploadSnapshotTravels shows an upload on another node: how far it is, what
-// it sends, its answer, and of its URLs what is no secret.
+// TestUploadSnapshotTravels checks that another node sees an upload's progress, source and
+// response, and the non-secret parts of its URLs.
 func TestUploadSnapshotTravels(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
@@ -189,7 +187,8 @@ func TestManyPartsFit(t *testing.T) {
 	}
 }
 
-// TestTooMuchForARecord is refused when it is created.
+// TestTooMuchForARecord checks that a transfer that is too large for a record is rejected at
+// creation.
 func TestTooMuchForARecord(t *testing.T) {
 	spec := request.Spec{ID: "a", Direction: request.Upload, Size: content.UnknownSize, Outgoing: request.Outgoing{Protocol: remote.ProtocolS3}}
 	url := "https://far.example/" + strings.Repeat("x", 1000)
@@ -207,7 +206,7 @@ func TestTooMuchForARecord(t *testing.T) {
 	}
 }
 
-// TestUnknownSecretsSurvive keeps what a later version has sealed.
+// TestUnknownSecretsSurvive checks that fields sealed by a later version are kept.
 func TestUnknownSecretsSurvive(t *testing.T) {
 	state := fullState(request.Upload)
 	state.Spec.ID = "a"
@@ -242,7 +241,7 @@ func TestFormatOfUploadInPlace(t *testing.T) {
 	}
 }
 
-// drawSending makes any state one of an upload.
+// drawSending turns a random state into the state of an upload.
 func drawSending(t *rapid.T, s *transfer.State) {
 	s.Spec.Direction = request.Upload
 	s.Spec.Outgoing = request.Outgoing{

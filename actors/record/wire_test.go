@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestCommandsTravel: what comes out of a command between nodes is what went in,
-// and nothing secret is readable on the way.
+// TestCommandsTravel checks that a command sent between nodes is decoded unchanged, and that no
+// secret is readable in transit.
 func TestCommandsTravel(t *testing.T) {
 	at, yes, group, cost := time.Unix(1, 2).UTC(), true, "g", request.CostAlways
 	rate, low, source, all := int64(7), request.PriorityLow, "https://h/SECRET", []remote.Header{{Name: "X", Value: "SECRET"}}
@@ -73,7 +73,7 @@ func TestCommandsTravel(t *testing.T) {
 	}
 }
 
-// plain makes an empty list of headers like one that is not there.
+// plain makes an empty list of headers equal to a missing list.
 func plain(ev transfer.Event) transfer.Event {
 	if u, ok := ev.(transfer.Update); ok && u.Headers != nil && len(*u.Headers) == 0 {
 		u.Headers = &[]remote.Header{}

@@ -9,7 +9,7 @@ import (
 	"godwit/chaos/history"
 )
 
-// The words in which histories are written down here. Times are in seconds.
+// Helpers for writing histories in these tests. Times are in seconds.
 
 func at(s float64, e history.Event) history.Event {
 	e.At, e.End = time.Duration(s*float64(time.Second)), time.Duration((s+0.1)*float64(time.Second))
@@ -42,7 +42,7 @@ func member(id string) history.Event {
 	return at(1, history.Event{Call: &history.Call{Op: "create", ID: id, Outcome: history.OK, Group: "one"}})
 }
 
-// answered is an answer of an origin that takes two seconds.
+// answered returns an origin's response that takes two seconds.
 func answered(s float64, id string) history.Event {
 	e := at(s, history.Event{Serve: &history.Serve{ID: id}})
 	e.End = e.At + 2*time.Second
@@ -67,8 +67,8 @@ func process(s float64, step string, wanted bool) history.Event {
 	return at(s, history.Event{Process: &history.Process{Step: step, Wanted: wanted}})
 }
 
-// TestPromises has histories that keep a promise and histories that break it: a
-// check that never complains fails here.
+// TestPromises uses histories that keep a promise and histories that break it, so that a check that
+// never reports a violation fails.
 func TestPromises(t *testing.T) {
 	type events = []history.Event
 	blind := write(2, "a", 1, "RUNNING")

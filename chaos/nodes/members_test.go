@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestMembers reads the answer that the API's documentation shows.
+// TestMembers parses the response from the API's documentation.
 func TestMembers(t *testing.T) {
 	t.Parallel()
 	answer := `{"nodes":[

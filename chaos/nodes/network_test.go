@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// helperEnv makes the test binary listen or dial, as "listen 10.0.0.1:80", so
-// that it can be told to in a network namespace.
+// helperEnv makes the test binary listen or dial, as in "listen 10.0.0.1:80", so that tests can do
+// that inside a network namespace.
 const helperEnv = "GODWIT_CHAOS_HELPER"
 
 func TestMain(m *testing.M) {
@@ -56,8 +56,8 @@ func help(order string) int {
 	}
 }
 
-// TestNetworkCuts proves the network without nodes: what is cut does not
-// arrive, one way or both, and arrives again when it is healed.
+// TestNetworkCuts tests the network without nodes. A cut blocks traffic in one or both directions
+// until it is healed.
 func TestNetworkCuts(t *testing.T) {
 	if os.Getenv("GODWIT_TEST_LONG") != "1" {
 		t.Skip("long: set GODWIT_TEST_LONG=1")

@@ -9,8 +9,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestNodesEndWithTheHarness: whoever kills a harness is left with none of its
-// processes.
+// TestNodesEndWithTheHarness checks that killing a harness leaves none of its processes running.
 func TestNodesEndWithTheHarness(t *testing.T) {
 	t.Parallel()
 	free := webtest.FreeAddress()

@@ -42,7 +42,8 @@ var ftpDown = subject{
 		return f
 	},
 	mustComplete: func(f *faults) bool {
-		// Without REST a short file cannot be told from a cut one, and never an empty one.
+		// Without REST, a short file is indistinguishable from a truncated one. An empty file
+		// always is.
 		unsure := f.SizeLie == larger && (f.Refuse == "REST" || f.Size == 0 || f.changes() && f.NewSize == 0)
 		return !unsure && fileServerMustComplete(f)
 	},
@@ -92,11 +93,12 @@ type ftpSession struct {
 	control *textproto.Conn
 	// last is the case of the last command with a path.
 	last *scenario
-	// listener takes all data connections: one for each would use up the ports.
+	// listener accepts all data connections, because a listener per connection would exhaust the
+	// ports.
 	listener net.Listener
 	data     net.Conn
 	offset   int64
-	// stores: the server takes uploads. renamed is the argument of RNFR.
+	// stores is set if the server accepts uploads. renamed is the argument of RNFR.
 	stores  bool
 	renamed string
 }

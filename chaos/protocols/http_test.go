@@ -125,8 +125,8 @@ func serveRange(rw http.ResponseWriter, r *http.Request, s *scenario, version, t
 	}
 }
 
-// reportedTotal returns the size in a Content-Range. The first response is not too small: a server
-// that consistently leaves out the end of a file cannot be found out.
+// reportedTotal returns the size for a Content-Range. The first response never understates the
+// size, because a server that consistently omits the end of a file is undetectable.
 func reportedTotal(s *scenario, first, size int64) string {
 	switch {
 	case s.SizeLie == absent:

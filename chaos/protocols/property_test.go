@@ -60,7 +60,7 @@ type world struct {
 	folder    string
 	network   network.Config
 	scenarios sync.Map
-	// result, if not nil, reads and removes what an upload has left on the server.
+	// result, if not nil, reads and removes the file that an upload has left on the server.
 	result func(s *scenario) ([]byte, bool)
 }
 
@@ -176,7 +176,7 @@ func (p subject) play(w *world, sys *actors.System, s *scenario, address func(*s
 	return completed, nil
 }
 
-// writeSource writes the source of an upload, and has its change written over it.
+// writeSource writes the source of an upload, and arranges for the change to overwrite it.
 func writeSource(s *scenario, path string) error {
 	s.onChange = func() {
 		target := path

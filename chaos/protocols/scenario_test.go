@@ -12,7 +12,7 @@ import (
 // partSize cuts the larger files of the tests into several parts.
 const partSize = 64 << 10
 
-// noise is where the content of all files is taken from.
+// noise is the source of the content of all files.
 var noise = func() []byte {
 	b := make([]byte, 12<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(b) // never fails
@@ -26,8 +26,8 @@ const (
 	zero     = "zero"
 	smaller  = "smaller"
 	larger   = "larger"
-	// recent is a time that two versions may share, future one from a wrong clock. An unstable time
-	// is another in each response.
+	// recent is a time that two versions may share, and future is a time from a wrong clock. An
+	// unstable time differs in each response.
 	recent   = "recent"
 	future   = "future"
 	unstable = "unstable"
@@ -41,8 +41,8 @@ type faults struct {
 	// Variant chooses among the ways in which a protocol's server cuts or changes.
 	Variant          int
 	SizeLie, TimeLie string
-	// ChangeAfter is after how many moved bytes the source gets new content of NewSize bytes, or
-	// negative for never. With InPlace, open responses deliver the new bytes.
+	// ChangeAfter is the number of transferred bytes after which the source gets new content of
+	// NewSize bytes, or negative for never. With InPlace, open responses deliver the new bytes.
 	ChangeAfter, NewSize int64
 	InPlace              bool
 	// Refuse is the optional request that is refused: always, or only its RefuseNth use.
@@ -169,7 +169,7 @@ func (s *scenario) read(opened int, from, n int64) (data []byte, cut bool) {
 	return data[:n], cut
 }
 
-// visible returns the version that a file has which was opened in a version.
+// visible returns the version that is visible through a file that was opened at version opened.
 func (s *scenario) visible(opened int) int {
 	if s.InPlace {
 		return s.current()
@@ -177,7 +177,7 @@ func (s *scenario) visible(opened int) int {
 	return opened
 }
 
-// reportedSize returns what the server reports for a size; negative for nothing.
+// reportedSize returns the size that the server reports, or a negative number for none.
 func (s *scenario) reportedSize(size int) int64 {
 	switch s.SizeLie {
 	case absent:

@@ -18,7 +18,7 @@ import (
 	recordv1 "godwit/protos/godwit/record/v1"
 )
 
-// stage is a proxy in front of a server that answers with what it was sent.
+// stage is a proxy in front of an echo server.
 type stage struct {
 	*proxy.Proxy
 	endpoint string
@@ -53,7 +53,7 @@ func newStage(t *testing.T) *stage {
 	return s
 }
 
-// put writes an object; status is 0 when there was no whole answer.
+// put writes an object. status is 0 if there was no complete response.
 func (s *stage) put(t *testing.T, name, body string) (status int, answer string) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, s.endpoint+name, strings.NewReader(body))
@@ -77,7 +77,7 @@ func TestFaults(t *testing.T) {
 	for _, tc := range []struct {
 		rule   proxy.Rule
 		status int
-		// done tells that the server was asked.
+		// done is set if the call reached the server.
 		done bool
 	}{
 		{proxy.Rule{}, 200, true},
@@ -101,7 +101,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestDuplicate: a write comes again once another one has taken its place.
+// TestDuplicate checks that a write is replayed after another write has replaced it.
 func TestDuplicate(t *testing.T) {
 	s := newStage(t)
 	s.Set(proxy.Rule{Do: proxy.Duplicate, Nth: 1})
@@ -157,7 +157,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// TestEvents: what is written down tells a record by its content.
+// TestEvents checks that the recorded events identify a record by its content.
 func TestEvents(t *testing.T) {
 	transfer, err := proto.Marshal(&recordv1.Transfer{Phase: "RUNNING"})
 	if err != nil {

@@ -132,9 +132,9 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 	return c
 }
 
-// Work that does not change comes to rest, without the delays that nodes add. If each job has its
-// own shard, no job then waits beside a free slot, and none of high priority beside a preemptible
-// one.
+// With constant work, balancing converges even without the delays that nodes add. If each job has
+// its own shard, no job then waits while a slot is free, and no high-priority job waits while a
+// preemptible job runs.
 func TestBalanceConverges(t *testing.T) {
 	for seed := range uint64(600) {
 		jobsPerShard := 1 + int(seed%3)

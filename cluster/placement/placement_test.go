@@ -107,7 +107,7 @@ func TestKeysAreBalancedAndIndependentOfShards(t *testing.T) {
 	}
 }
 
-// TestPlacementNeverChanges holds the hash: nodes of two versions must agree.
+// TestPlacementNeverChanges pins the hash, because nodes of two versions must agree.
 func TestPlacementNeverChanges(t *testing.T) {
 	candidates := []placement.Member{{Name: "a"}, {Name: "b", Weight: 2}, {Name: "c"}}
 	got := fmt.Sprint(placement.Table(candidates, 16), placement.OwnerOfKey(candidates, "example.org"), placement.OwnerOfKey(candidates, ""))
@@ -179,9 +179,8 @@ func TestOrderDoesNotMatter(t *testing.T) {
 	})
 }
 
-// TestMovesAreMinimal: one who goes gives away what it had and nothing else
-// moves; the same, read backwards, holds for one who comes. It holds for
-// leaving in any way: by death, by drain, by cordon unless all are cordoned.
+// TestMovesAreMinimal checks that only the shards of a departing member move, and conversely for a
+// joining member. This holds for death, drain and cordon, unless all members are cordoned.
 func TestMovesAreMinimal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		candidates := anyone(t)

@@ -1,5 +1,5 @@
-// Package helm_test renders the chart with helm and looks at what matters. It
-// proves nothing about a cluster: none runs here.
+// Package helm_test renders the chart with helm and checks the important parts of the output. It
+// does not test against a real cluster.
 package helm_test
 
 import (
@@ -19,7 +19,7 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// A version of Kubernetes that the chart takes; helm asks no cluster.
+// kubeVersion is a Kubernetes version that the chart accepts; helm contacts no cluster.
 const kubeVersion = "1.33.0"
 
 func helm(t *testing.T, args ...string) (stdout, stderr string, err error) {
@@ -150,7 +150,7 @@ func TestPods(t *testing.T) {
 	want("headless", at(t, objects["Service/"+headless], "spec", "clusterIP"), "None")
 	want("addresses before ready", at(t, objects["Service/"+headless], "spec", "publishNotReadyAddresses"), true)
 	want("token of the service account", at(t, pod, "automountServiceAccountToken"), false)
-	// They would be taken for flags.
+	// Service variables would be interpreted as flags.
 	want("variables of services", at(t, pod, "enableServiceLinks"), false)
 	want("user", at(t, pod, "securityContext", "runAsNonRoot"), true)
 	want("system calls", at(t, pod, "securityContext", "seccompProfile", "type"), "RuntimeDefault")
@@ -194,7 +194,8 @@ func TestTokensOfServiceAccounts(t *testing.T) {
 	}
 }
 
-// TestCertificateNamesWhatIsAdvertised: other nodes check it.
+// TestCertificateNamesWhatIsAdvertised checks that the certificate covers the advertised name,
+// which other nodes verify.
 func TestCertificateNamesWhatIsAdvertised(t *testing.T) {
 	objects := render(t, "--values", "godwit/ci/full-values.yaml")
 	first := text(t, objects["Certificate/trial-godwit"], "spec", "dnsNames", 0)
@@ -232,7 +233,7 @@ func TestRefusedValues(t *testing.T) {
 	}
 }
 
-// TestAlerts: a chart cannot hold a link to a file outside of it, so it has a copy.
+// TestAlerts checks the chart's copy of the alerts. A chart cannot link to a file outside of it.
 func TestAlerts(t *testing.T) {
 	ours, err := os.ReadFile("godwit/files/alerts.yaml")
 	if err != nil {

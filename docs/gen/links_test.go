@@ -12,12 +12,12 @@ import (
 var (
 	pageLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	pageHeading = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	// notInAnchor is what an anchor leaves out of its heading.
+	// notInAnchor matches the characters of a heading that its anchor omits.
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 )
 
-// TestLinksLead wants each relative link of the manual to name a file that there
-// is, and a heading in it.
+// TestLinksLead checks that each relative link in the manual points to an existing file and
+// heading.
 func TestLinksLead(t *testing.T) {
 	var pages []string
 	for _, pattern := range []string{"*.md", "docs/*.md", "docs/adr/*.md", "deploy/*.md", "deploy/helm/godwit/*.md"} {
@@ -78,8 +78,7 @@ func TestPagesShowTheExamples(t *testing.T) {
 	}
 }
 
-// TestSampleIsTheExample wants the program on the page of the Go client to be the
-// one that is compiled.
+// TestSampleIsTheExample checks that the program on the Go client's page is the compiled example.
 func TestSampleIsTheExample(t *testing.T) {
 	_, example, _ := strings.Cut(read(t, filepath.Join(root, "client/example/main.go")), "\npackage main\n")
 	if !strings.Contains(read(t, filepath.Join(root, "docs/client.md")), "```go\npackage main\n"+example+"```\n") {

@@ -14,14 +14,14 @@ import (
 	_ "godwit/protos/godwit/v1" // registers what the page names
 )
 
-// parityPage says where each member of Windows.Networking.BackgroundTransfer is
-// found in godwit, and which test holds it.
+// parityPage maps each member of Windows.Networking.BackgroundTransfer to its equivalent in godwit
+// and to the test that covers it.
 const parityPage = "testdata/parity.md"
 
-// quoted is what stands between backticks.
+// quoted matches text between backticks.
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// parityRows are the cells of all rows of tables of the page, without heads.
+// parityRows returns the cells of all table rows on the page, without headers.
 func parityRows(t *testing.T) (rows [][]string) {
 	t.Helper()
 	body, err := os.ReadFile(parityPage)
@@ -45,7 +45,7 @@ func parityRows(t *testing.T) (rows [][]string) {
 	return rows
 }
 
-// TestParityPageNamesTests wants every row to name tests that there are.
+// TestParityPageNamesTests checks that every row names existing tests.
 func TestParityPageNamesTests(t *testing.T) {
 	sources := map[string]string{}
 	for _, cells := range parityRows(t) {
@@ -62,8 +62,8 @@ func TestParityPageNamesTests(t *testing.T) {
 	}
 }
 
-// noTest says why "folder.Test/subtest" names no test, or "". Sources keeps the
-// tests of the folders read.
+// noTest returns why "folder.Test/subtest" names no test, or "". sources caches the tests of each
+// folder.
 func noTest(name string, sources map[string]string) string {
 	folder, test, found := strings.Cut(name, ".")
 	if !found {
@@ -95,8 +95,8 @@ func noTest(name string, sources map[string]string) string {
 	return ""
 }
 
-// TestParityPageNamesTheAPI wants messages, fields, values, methods, commands and
-// flags that the page names to exist.
+// TestParityPageNamesTheAPI checks that the messages, fields, values, methods, commands and flags
+// on the page exist.
 func TestParityPageNamesTheAPI(t *testing.T) {
 	commands := commandSource(t)
 	for _, cells := range parityRows(t) {
@@ -144,7 +144,7 @@ func commandSource(t *testing.T) string {
 // parityLine is a line of the checklist in the source.
 var parityLine = regexp.MustCompile(`(?m)^\t\{"([^"]+)", parity\w+\},$`)
 
-// TestParityPageIsComplete wants every line of the checklist to be on the page.
+// TestParityPageIsComplete checks that every line of the checklist is on the page.
 func TestParityPageIsComplete(t *testing.T) {
 	page, err := os.ReadFile(parityPage)
 	if err != nil {

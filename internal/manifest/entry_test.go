@@ -25,7 +25,8 @@ var (
 	sha256Sum = content.Checksum{Algorithm: "sha256", Digits: hex.EncodeToString(sha256Bytes[:])}
 	sha384Sum = content.Checksum{Algorithm: "sha384", Digits: hex.EncodeToString(sha384Bytes[:])}
 
-	// expand replaces placeholders by digests of one content; OTHERMD5 is that of another.
+	// expand replaces placeholders with digests of one content; OTHERMD5 is the digest of different
+	// content.
 	expand = strings.NewReplacer(
 		"MD5HEX", md5Sum.Digits, "SHA256HEX", sha256Sum.Digits, "SHA384HEX", sha384Sum.Digits, "OTHERMD5", strings.Repeat("0", 32),
 		"MD5B64", base64.StdEncoding.EncodeToString(md5Bytes[:]), "SHA256B64", base64.StdEncoding.EncodeToString(sha256Bytes[:]),

@@ -46,7 +46,7 @@ func utf16(text string, mark bool) string {
 	return b.String()
 }
 
-// A list has the same entries however it was saved.
+// A list has the same entries no matter how it was saved.
 func TestParseAsPeopleSaveLists(t *testing.T) {
 	const plain = "http://h/a?x=1,2;3\nhttp://h/b\n"
 	table := "http://h/a?x=1,2;3\ta.bin\nhttp://h/b\tb.bin\n"

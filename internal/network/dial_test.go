@@ -29,7 +29,7 @@ func TestTheSocketsAddressIsChecked(t *testing.T) {
 	}
 }
 
-// The second family is tried beside a first one that does not answer.
+// The second address family is tried in parallel if the first does not respond.
 func TestDeadAddressDoesNotDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dead := netip.MustParseAddr("2606:4700::1")

@@ -50,8 +50,8 @@ func TestProxyOf(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionsAreBounded asks many hosts, all served by one server. The connection to the
-// last is kept, that to the first is not.
+// TestIdleConnectionsAreBounded sends requests to many hosts, all served by one server. The
+// connection to the last host is kept, but not the connection to the first.
 func TestIdleConnectionsAreBounded(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

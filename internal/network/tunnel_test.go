@@ -154,7 +154,7 @@ func TestNoTunnelNoConnection(t *testing.T) {
 	}
 }
 
-// What follows the header belongs to the server.
+// The bytes after the header belong to the server.
 func FuzzReadTunnelResponse(f *testing.F) {
 	for _, seed := range []string{
 		"HTTP/1.1 200 OK\r\n\r\n220 ready\r\n", "HTTP/1.0 200 Connection established\nVia: x\n\nSSH-2.0-x\r\n",

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The example that the specification's own libraries test themselves with.
+// This is the example from the tests of the specification's own libraries.
 func TestSignThePublishedExample(t *testing.T) {
 	h := http.Header{}
 	err := sign(h, goodSecret, "msg_p5jXN8AQM9LWM0D4loKWxJek", []byte(`{"test": 2432232314}`), time.Unix(1614265330, 0))

@@ -23,7 +23,7 @@ import (
 	"godwit/transfer/remote"
 )
 
-// goodSecret is that of the published examples of Standard Webhooks.
+// goodSecret is the secret from the published examples of Standard Webhooks.
 const goodSecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
 func newWebhooks(t testing.TB, config network.Config) *Client {
@@ -43,7 +43,7 @@ func receiver(t testing.TB, opts webtest.Options, handler http.HandlerFunc) *web
 	return o
 }
 
-// lastBody is that of the last request, which the origin has read.
+// lastBody returns the body of the last request, which the origin has read.
 func lastBody(o *webtest.Origin) []byte {
 	all := o.Requests()
 	return all[len(all)-1].Body
@@ -118,8 +118,9 @@ func TestDeliverJudgesTheStatus(t *testing.T) {
 	}
 }
 
-// TestWebhookMoved has the receiver's address written otherwise: a delivery follows that
-// within the host, as a POST with all that it had. What leads elsewhere it names.
+// TestWebhookMoved redirects to a different form of the receiver's address. A delivery follows a
+// redirect within the host, as an unchanged POST. For a redirect elsewhere, the error names the
+// target.
 func TestWebhookMoved(t *testing.T) {
 	other := receiver(t, webtest.Options{}, func(http.ResponseWriter, *http.Request) { t.Error("it went to another host") })
 	location, status := "", 0
@@ -166,8 +167,8 @@ func TestWebhookMoved(t *testing.T) {
 	}
 }
 
-// Plain http goes only where the operator has said so, checked at the address
-// that is connected to; https goes where downloads may come from.
+// Plain http is permitted only for addresses that the operator has allowed, which is checked when
+// dialing. https is permitted wherever downloads are.
 func TestWebhooksNeedHTTPS(t *testing.T) {
 	plain := receiver(t, webtest.Options{}, func(http.ResponseWriter, *http.Request) {})
 	secure := receiver(t, webtest.Options{TLS: true}, func(http.ResponseWriter, *http.Request) {})
@@ -202,8 +203,8 @@ func TestWebhooksNeedHTTPS(t *testing.T) {
 	}
 }
 
-// What is public at first and private when it is connected to is denied, and so
-// is a public address over http that was private and named before.
+// A name is denied if it resolves to a public address first and to a private one when dialed. Over
+// http, a name is also denied if it changes from an allowed private address to a public one.
 func TestWebhooksAreCheckedAtEveryDial(t *testing.T) {
 	addrs := []string{"8.8.8.8", "127.0.0.1"}
 	policy := egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil)
@@ -246,7 +247,7 @@ func TestDeliverReadsABeginning(t *testing.T) {
 	<-gone
 }
 
-// A receiver that cannot show who it is is told nothing.
+// Nothing is sent to a receiver that cannot prove its identity.
 func TestDeliverNeedsAGoodCertificate(t *testing.T) {
 	for name, tt := range map[string]struct {
 		opts  webtest.Options
@@ -271,7 +272,8 @@ func TestDeliverNeedsAGoodCertificate(t *testing.T) {
 	}
 }
 
-// pipeWebhooks talks to serve over memory, in the time of the bubble.
+// pipeWebhooks returns a client that reaches serve over an in-memory connection, in the bubble's
+// virtual time.
 func pipeWebhooks(t *testing.T, serve func(net.Conn)) *Client {
 	t.Helper()
 	var servers sync.WaitGroup
@@ -296,7 +298,7 @@ func TestDeliverEndsAfterHalfAMinute(t *testing.T) {
 		bytes  int
 	}{
 		"silence": {func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }, errcode.Timeout, 0, 0},
-		// The status has come and counts.
+		// The status has arrived and determines the result.
 		"a byte a second": {func(c net.Conn) {
 			_, _ = io.WriteString(c, head)
 			webtest.Trickle(c, 1000, time.Second)
@@ -366,7 +368,7 @@ func TestResolve(t *testing.T) {
 	}
 }
 
-// An answer whose end is missing is not half of an answer.
+// A truncated response is not accepted as a partial result.
 func TestResolveNeedsTheWholeAnswer(t *testing.T) {
 	w := pipeWebhooks(t, func(c net.Conn) {
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n{\"url\": \"https://h/\"}")

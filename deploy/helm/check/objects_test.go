@@ -1,7 +1,6 @@
-// Package check_test decodes what the chart renders into the types of Kubernetes
-// and the Prometheus operator, strictly: a field that they do not have, or one of
-// another type, is an error. It is a module of its own, so that godwit needs none
-// of these types.
+// Package check_test strictly decodes the rendered chart into the types of Kubernetes and the
+// Prometheus operator. An unknown or mistyped field is an error. The package is a separate module,
+// so that godwit does not depend on these types.
 package check_test
 
 import (
@@ -21,8 +20,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// kinds are what the chart may make. The Certificate of cert-manager is left out:
-// its module brings all of Kubernetes.
+// kinds has the kinds of objects that the chart may create. The Certificate of cert-manager is
+// omitted, because its module depends on all of Kubernetes.
 var kinds = map[string]func() any{
 	"apps/v1 StatefulSet":                     func() any { return &apps.StatefulSet{} },
 	"v1 ConfigMap":                            func() any { return &core.ConfigMap{} },

@@ -29,8 +29,8 @@ func TestEscapePath(t *testing.T) {
 	}
 }
 
-// TestTargetsAreSentAsGiven: what is requested is the URL as it is recorded, but
-// for characters that no request can hold.
+// TestTargetsAreSentAsGiven checks that the requested URL equals the recorded URL, except for
+// characters that are invalid in a request.
 func TestTargetsAreSentAsGiven(t *testing.T) {
 	pieces := []string{
 		"/", "/", "a", "B", ".", "..", "%2f", "%2F", "%41", "%25", "|", "ü", `"`, "^", "`", "{", "}", "[", "]", "<", ">",
