@@ -55,8 +55,9 @@ func TestGroupCountsSoon(t *testing.T) {
 	}
 }
 
-// TestGroupTurnLost kills the owner of a transfer that has taken its turn but could not report
-// that. The next owner gets the turn without waiting for the group's next count of members.
+// TestGroupTurnLost kills a node after its transfer was given its turn in a group, but before the
+// node could acknowledge that. The transfer must run on its next node without waiting for the group
+// to recount its members.
 func TestGroupTurnLost(t *testing.T) {
 	for strike := range 7 {
 		t.Run(fmt.Sprint(strike), func(t *testing.T) {

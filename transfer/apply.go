@@ -388,8 +388,8 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 	case errcode.MaybeDuplicate, errcode.UploadRename, errcode.SourceChanged:
 		return false
 	case errcode.UploadTooLarge, errcode.UploadIncomplete, errcode.SessionLost, errcode.Mismatch, errcode.DestExists, errcode.SizeExceeded, errcode.SizeShort:
-		// A retry must not mistake a file that this upload wrote in place for a foreign file, and
-		// skip the upload.
+		// Keep the session if this upload may have written the destination in place. Otherwise a
+		// retry would take that file for someone else's and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
 		// A retry would trust the server's report on this session, which might claim that the

@@ -126,7 +126,8 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 		m.end(PhaseFailed, err)
 		return
 	case err.Code.Class() == errcode.Transient && !newTag && !m.hasFailedTooOften():
-		// Another server behind the same name may have the recorded version.
+		// Retry: the host name may lead to several servers, and another one may still have the
+		// recorded version of the source.
 		m.Session.Sent = m.Session.Sent && m.Spec.Outgoing.InPlace
 		m.retryLater(err, m.Spec.Retries)
 		return

@@ -33,8 +33,8 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 	switch {
 	case !m.running():
 	case ev.Err == nil, ev.Err.Code == errcode.SourceMissing, ev.Err.Code == errcode.Status:
-		// A file that is gone or cannot be opened again, as in a mailbox, cannot have a newer
-		// version.
+		// Some servers serve a file only once. If the file is gone or cannot be opened again, there
+		// is no newer version, so the download is complete.
 		m.finish()
 	default:
 		m.onSourceFailed(ev.Err)

@@ -55,8 +55,9 @@ type routeKey struct {
 	insecure, proxyInsecure       bool
 }
 
-// Route sends requests. Sources is the transport for sources. Uploads and Fresh are for uploads;
-// Uploads reuses connections, and Fresh opens one for each request.
+// Route holds the HTTP transports for one set of network settings. Sources reads from sources.
+// Uploads and Fresh both send uploads: Uploads reuses connections, and Fresh opens a new connection
+// for each request.
 type Route struct {
 	Sources, Uploads, Fresh *http.Transport
 	// Proxy is the host of the proxy, "" for none. forwards is set if requests for http URLs are

@@ -33,8 +33,8 @@ type caller struct {
 	backends *backend.Resolver
 }
 
-// NewRegistry returns a Registry without commands. The resolver nobody is used for work whose
-// command is not attached.
+// NewRegistry returns an empty Registry. The argument nobody is the fallback resolver, for work
+// whose command is not attached.
 func NewRegistry(open Opener, nobody *backend.Resolver) *Registry {
 	return &Registry{open: open, nobody: nobody, attached: map[string]*caller{}, workers: map[string][]*caller{}}
 }

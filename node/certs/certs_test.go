@@ -105,8 +105,8 @@ func TestClientCertificatesAreForCallingOnly(t *testing.T) {
 	}
 }
 
-// TestNothingIsOverwritten creates each of the files in turn: it stays as it is and no other file
-// is written.
+// TestNothingIsOverwritten checks that if any one of the files already exists, that file is left
+// unchanged and no other file is written.
 func TestNothingIsOverwritten(t *testing.T) {
 	for _, name := range []string{AuthorityCert, authorityKey, GossipKey, SecretsKey, Token} {
 		dir := t.TempDir()

@@ -23,8 +23,9 @@ const (
 	probeName = ".godwit-probe-absent"
 )
 
-// StopsRun reports whether an error that has ended a listing or a page concerns the whole run, and
-// may be gone when the run is resumed: a temporary error, or a refused login or connection.
+// StopsRun reports whether the error of a listing or a page should stop the whole run. That is the
+// case for a temporary error and for a refused login or connection, which may be gone when the run
+// is resumed.
 func StopsRun(err *errcode.Error) bool { return err.Code.Retryable() || concernsAll(err) }
 
 // concernsAll reports whether every other file would fail in the same way.

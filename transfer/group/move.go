@@ -9,8 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// maxPlaces is the limit for the places in a record. It is enough for every move in a group of
-// twice as many members.
+// maxPlaces limits how many member positions a group's record stores. Any single move fits within
+// this limit if the group has at most 2*maxPlaces members.
 const maxPlaces = 50_000
 
 // frontGap is the distance between members that are moved to the front, so that others can be

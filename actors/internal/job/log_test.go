@@ -14,7 +14,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// Records of earlier versions have no server.
+// Records written by earlier versions do not name their S3 server, which is logged as a warning.
 func TestRecordWithoutSiteIsWarnedOf(t *testing.T) {
 	for site, want := range map[string]bool{"": true, "http://here?": false} {
 		var log bytes.Buffer

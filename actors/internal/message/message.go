@@ -18,7 +18,7 @@ type Result struct {
 	// Performance is set for a transfer that runs on this node.
 	Performance fetch.BottleneckReport
 	Reasons     []string
-	// WhyQueued is why the transfer may not request a slot, "" if it may.
+	// WhyQueued is the reason why the transfer cannot request a slot yet, or "" if it can.
 	WhyQueued string
 	// Body is the response of an entity.
 	Body []byte

@@ -83,7 +83,8 @@ type (
 	tick struct{}
 	// woken asks for the renewal of an idle lease.
 	woken struct{}
-	// polled has the version of an idle lease in the store, "" if the lease is missing.
+	// polled is the result of reading an idle lease. found is the version in the store, or "" if
+	// the lease is missing.
 	polled struct{ expected, found storage.Version }
 	// written is the result of one attempt to write the lease.
 	written struct {

@@ -222,7 +222,7 @@ func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) error {
 	return checkScopesOf(j, flags, all, func(flag string) []condition { return flagScopes[flag] })
 }
 
-// checkScopesOf is checkScopes with the conditions that scopes returns for each flag.
+// checkScopesOf is like checkScopes, but calls scopes to get the conditions of each flag.
 func checkScopesOf(j *submit.Job, flags *pflag.FlagSet, all []use, scopes func(flag string) []condition) (err error) {
 	for i := range all {
 		all[i].flags, all[i].server = flags, len(j.Target.Servers) > 0

@@ -93,8 +93,8 @@ func (j *Jar) Store(u *url.URL, setCookie []string) {
 	}
 }
 
-// put adds or replaces a cookie. At a limit, the oldest cookie of the domain or any other domain is
-// dropped.
+// put adds or replaces a cookie. If the domain already has perDomain cookies, its oldest cookie is
+// dropped. If a new domain would exceed the limit on domains, an arbitrary domain is dropped.
 func (j *Jar) put(c cookie, perDomain, domains int) {
 	if j.byDomain == nil {
 		j.byDomain = map[string][]cookie{}

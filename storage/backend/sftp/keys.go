@@ -95,7 +95,8 @@ func (r *keyring) read(files, optional []string) (keys []namedKey) {
 	return keys
 }
 
-// addKey adds a key and its certificates, if the private key is in the slice all or in the agent.
+// addKey adds key and its certificates to the keyring, provided that the matching private key is
+// available: either among the keys in all, or from the agent.
 func (r *keyring) addKey(key namedKey, all []namedKey, agent []ssh.Signer) {
 	var signer ssh.Signer
 	var certified []ssh.Signer
