@@ -20,7 +20,7 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// listerConfig is the configuration of Lists.
+// listerConfig is the configuration of a lister.
 type listerConfig struct {
 	// Node is the name of the node. Alone is set if the node has no cluster.
 	Node    string
@@ -43,7 +43,7 @@ type listerConfig struct {
 // lister lists the transfers and entities of a cluster. It is safe for concurrent use.
 type lister struct{ cfg listerConfig }
 
-// newLister returns the Lists of a cluster.
+// newLister returns the lister of a cluster.
 func newLister(cfg listerConfig) *lister { return &lister{cfg: cfg} }
 
 // Kinds of requests between nodes. They must never change, because nodes of two versions may run

@@ -42,7 +42,7 @@ const (
 	fallbackDelay = 250 * time.Millisecond
 )
 
-// Config describes a Client. The zero value of each field means its default.
+// Config configures network connections. The zero value of each field means its default.
 type Config struct {
 	// Policy decides which addresses may be connected to. The zero value is a server policy without
 	// exceptions.

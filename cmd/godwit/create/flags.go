@@ -69,7 +69,7 @@ func (f *downloadFlags) add(cmd *cobra.Command) {
 // addOwn adds the flags that no upload has.
 func (f *downloadFlags) addOwn(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.StringVar(&f.body, "body", "", "send this `file` as the request body; - for standard input; the node reads a file:// or s3:// URL")
+	fs.StringVar(&f.body, "body", "", "send this `file` as the request body: a path, - for standard input, or a file:// or s3:// URL on the node")
 	fs.StringArrayVar(&f.mirrors, "mirror", nil, "another `URL` of the same file (repeatable)")
 	fs.StringArrayVar(&f.s3Headers, "s3-header", nil, "store the S3 object with the header `'Name: value'`, such as 'x-amz-storage-class: GLACIER_IR' (repeatable)")
 	addPlainFlags(fs, f.plain, plainDownloadFlags)

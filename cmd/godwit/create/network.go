@@ -54,7 +54,7 @@ func (f *networkFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 	fs.StringVar(&f.certFile, "cert", "", "PEM `file` with a client certificate for the file server, or an SSH certificate for --key")
 	option.TimeoutVar(fs, &f.firstByte, "first-byte-timeout", 0, "how long to wait for the first byte of a response, such as 2h (default 15m)")
-	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP, or a public key that selects a key of the agent (default: the keys that ssh uses), or for --cert (default: the --cert file)")
+	fs.StringVar(&f.keyFile, "key", "", "private key `file` for SFTP or for --cert; for SFTP, a public key selects that key from ssh-agent (default: the keys that ssh uses, or the --cert file)")
 	fs.StringVar(&f.hostKey, "host-key", "", "expected `fingerprint` of the SFTP host key, SHA256:… (default: from ~/.ssh/known_hosts)")
 	fs.BoolVarP(&f.insecure, "insecure-tls", "k", false, "do not verify the file server's certificate; anyone on the network path can read and change the data")
 }
