@@ -62,7 +62,7 @@ func (s *System) whyNoTurn(ctx context.Context, state *transfer.State) string {
 	}
 	of, err := s.setRequests.Group(ctx, state.Spec.Group)
 	if err != nil {
-		return "it waits for its turn in the transfer group " + state.Spec.Group + ", which is being counted or does not answer"
+		return "the transfer waits for its turn in the transfer group " + state.Spec.Group + ", which is counting its members or does not respond"
 	}
 	return of.State.WhyWaiting(of.Running, now)
 }

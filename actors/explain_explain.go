@@ -19,7 +19,7 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 		out = append(out, "the transfer was created without being started; start it with 'godwit transfer start'")
 	case transfer.PhaseQueued:
 		if waiting == "" {
-			waiting = "it is about to run"
+			waiting = "the transfer is about to run"
 		}
 		out = append(out, waiting)
 	case transfer.PhasePaused:
@@ -27,18 +27,18 @@ func explainState(s *transfer.State, waiting string, now explainRunning) []strin
 			out = append(out, pauseText(s, p))
 		}
 		if at := s.AttentionDeadline; !at.IsZero() {
-			out = append(out, "it fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
+			out = append(out, "the transfer fails at "+at.UTC().Format(time.RFC3339)+" unless it is resumed")
 		}
 	case transfer.PhaseRunning:
 		out = append(out, now.sentences(s)...)
 	case transfer.PhaseVerifying:
-		out = append(out, "it is running: all data has arrived and the checksum is being computed")
+		out = append(out, "the transfer is running: all data has arrived and the checksum is being computed")
 	case transfer.PhaseCompleting:
-		out = append(out, "it is running: the file is being finalized")
+		out = append(out, "the transfer is running: the file is being finalized")
 	case transfer.PhaseCompleted:
-		out = append(out, "it has completed")
+		out = append(out, "the transfer has completed")
 	case transfer.PhaseCanceled:
-		out = append(out, "it was canceled")
+		out = append(out, "the transfer was canceled")
 	case transfer.PhaseFailed:
 		out = append(out, failedFor(s.Err))
 	}
@@ -67,8 +67,8 @@ func pauseText(s *transfer.State, p transfer.PauseReason) string {
 }
 
 var pauseWords = map[transfer.PauseReason]string{
-	transfer.PauseApplication:      "it was paused by a user; resume it",
-	transfer.PauseCostedNetwork:    "its cost policy does not allow the current network link",
+	transfer.PauseApplication:      "the transfer was paused by a user; resume it",
+	transfer.PauseCostedNetwork:    "the transfer's cost policy does not allow the current network link",
 	transfer.PauseNoNetwork:        "the network is down; the transfer resumes automatically",
 	transfer.PauseRecoverableError: "the transfer was paused after a --recoverable status; set a new URL or header, then resume it",
 	transfer.PauseSystemPolicy:     "the transfer was interrupted; run its command again, or resume it",

@@ -23,19 +23,19 @@ type explainRunning struct {
 
 // sentences describes the speed of the transfer and the limiting factor.
 func (r explainRunning) sentences(s *transfer.State) []string {
-	upload, status := s.Spec.Direction == request.Upload, "it is running"
+	upload, status := s.Spec.Direction == request.Upload, "the transfer is running"
 	if upload {
 		status = sending(s)
 	}
 	if r.Leader != "" {
-		return []string{status + ": it copies what transfer " + r.Leader + " downloads from the same URL, and waits for that"}
+		return []string{status + " and copies the data that transfer " + r.Leader + " downloads from the same URL"}
 	}
 	if r.Limit == fetch.LimitUnknown {
 		return []string{status}
 	}
-	limit := "it is limited by " + r.limit(s)
+	limit := "the speed is limited by " + r.limit(s)
 	if upload {
-		return []string{status, "it sends " + r.speed(s), limit}
+		return []string{status, "the upload speed is " + r.speed(s), limit}
 	}
 	return []string{status + ": " + r.speed(s), limit}
 }
@@ -64,13 +64,13 @@ func (r explainRunning) limit(s *transfer.State) string {
 	server := "the server " + r.Host + " or the network path to it"
 	switch {
 	case r.Limit == fetch.Rate && s.Spec.RateSchedule != "":
-		return "its own rate schedule " + s.Spec.RateSchedule + " (--limit-rate)"
+		return "the transfer's rate schedule " + s.Spec.RateSchedule + " (--limit-rate)"
 	case r.Limit == fetch.Rate:
-		return "its own rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
+		return "the transfer's rate limit of " + humanize.IBytes(uint64(s.Spec.RateLimit)) + "/s (--limit-rate)"
 	case r.Limit == fetch.Link && r.Link == "":
-		return "the rate limit of its node, which all transfers there share"
+		return "the rate limit of the node, which all its transfers share"
 	case r.Limit == fetch.Link && admission.IsTotalRate(r.Link):
-		return "the total rate of its command (--total-rate " + s.Spec.TotalRate + ")"
+		return "the total rate of the command (--total-rate " + s.Spec.TotalRate + ")"
 	case r.Limit == fetch.Link:
 		return "the link " + r.Link + ", which other transfers may use too (godwit link ls)"
 	case r.Limit == fetch.Connections && s.MaxConnections() > 0 && r.Connections >= s.MaxConnections():
@@ -80,7 +80,7 @@ func (r explainRunning) limit(s *transfer.State) string {
 	case (r.Limit == fetch.Source) != upload:
 		return server
 	case upload:
-		return "the disk or store that it reads from"
+		return "the disk or store of the source"
 	}
-	return "the disk or store that it writes to"
+	return "the disk or store of the destination"
 }

@@ -23,7 +23,7 @@ func TestExplainDelayed(t *testing.T) {
 		c.group(group.Spec{Name: "q", Behavior: group.Serialized})
 		id := c.queueUp(1, ofGroup("q"))[0]
 		settle(5 * time.Second)
-		c.explains(id, "before it tries again")
+		c.explains(id, "before the next attempt")
 	})
 }
 
@@ -48,7 +48,7 @@ func TestExplainUnconfirmed(t *testing.T) {
 		if err := <-created; err == nil {
 			c.Fatal("it was accepted although its group is not")
 		}
-		c.explains("a", "completion group g has not confirmed it")
+		c.explains("a", "completion group g has not confirmed the transfer")
 		away.Store(false)
 		c.completed(c.any(0), "a")
 	})

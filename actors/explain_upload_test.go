@@ -22,7 +22,7 @@ func TestExplainUpload(t *testing.T) {
 		"tus, because it says so; 4 of 10 bytes": upload(func(s *transfer.State) {
 			s.Session = remote.Session{Protocol: remote.ProtocolTus, Reason: "it says so", Offset: 4}
 		}),
-		"put, because that protocol was requested; how much": upload(func(s *transfer.State) {
+		"put, because that protocol was requested; the number of bytes": upload(func(s *transfer.State) {
 			s.Session = remote.Session{Protocol: remote.ProtocolPut, Reason: "that protocol was requested"}
 		}),
 	} {

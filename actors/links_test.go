@@ -196,7 +196,7 @@ func TestStartTime(t *testing.T) {
 		}
 		settle(23 * time.Hour)
 		for _, id := range ids {
-			if s := b.waits(sys, id, transfer.PauseSystemPolicy, "it is scheduled to start at"); !s.WakeAt().Equal(tomorrow) {
+			if s := b.waits(sys, id, transfer.PauseSystemPolicy, "the transfer is scheduled to start at"); !s.WakeAt().Equal(tomorrow) {
 				b.Errorf("%s wakes at %s", id, s.WakeAt())
 			}
 		}

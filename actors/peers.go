@@ -61,7 +61,7 @@ func callPeer(ctx context.Context, peers Peers, to Member, kind string, req, res
 		return fmt.Errorf("ask node %s to %s: %w", to.Name, kind, err)
 	}
 	if err := proto.Unmarshal(answer, res); err != nil {
-		return fmt.Errorf("ask node %s to %s: the answer is not readable", to.Name, kind)
+		return fmt.Errorf("ask node %s to %s: the response is not readable", to.Name, kind)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 		},
 		"own rate": {
 			func(*bubble) {}, func(s *request.Spec) { s.RateLimit = 32 << 10 },
-			[]string{" KiB/s over 1 connection,", "limited by its own rate limit of 32 KiB/s"},
+			[]string{" KiB/s over 1 connection,", "limited by the transfer's rate limit of 32 KiB/s"},
 		},
 		"link": {
 			func(b *bubble) { b.withLink(link.Link{}, "00:00,64K") }, nil,
@@ -68,7 +68,7 @@ func TestWhatLimitsADownload(t *testing.T) {
 					return storagetest.Fault{}
 				}
 			}, nil,
-			[]string{"limited by the disk or store that it writes to"},
+			[]string{"limited by the disk or store of the destination"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestWhatLimitsAnUpload(t *testing.T) {
 		want string
 	}{
 		"server":   {far: chunk, want: "limited by the server"},
-		"own rate": {own: chunk, want: "limited by its own rate limit"},
+		"own rate": {own: chunk, want: "limited by the transfer's rate limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inUpload(t, remote.ProtocolTus, 64, func(b *bubble, far *actorstest.UploadServer) {

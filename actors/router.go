@@ -278,7 +278,7 @@ func (rt *router) remote(ctx context.Context, to Member, msg message.ForTransfer
 			return entityResult(&res)
 		}
 	default:
-		err = fmt.Errorf("%T is no request between nodes", msg)
+		err = fmt.Errorf("%T is not a request between nodes", msg)
 	}
 	if err != nil {
 		return &message.Result{Err: peerError(msg.TransferID(), to.Name, err)}

@@ -211,7 +211,7 @@ func (b *Content) readError(resp *http.Response) *Error {
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxMessage)).Decode(&answer)
 	if err != nil || len(answer.Details) == 0 || answer.Details[0].Debug == nil {
 		return &Error{
-			Op: opContent, ID: b.id, Code: CodeIncompatible, Message: "the server answered " + resp.Status, Err: errors.Join(err),
+			Op: opContent, ID: b.id, Code: CodeIncompatible, Message: "the server responded with " + resp.Status, Err: errors.Join(err),
 		}
 	}
 	return fromMessage(opContent, b.id, answer.Details[0].Debug)

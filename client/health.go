@@ -60,7 +60,7 @@ func (c *Client) checkReady(ctx context.Context, base string) *Error {
 	case resp.StatusCode == http.StatusOK:
 		return nil
 	case resp.StatusCode != http.StatusServiceUnavailable:
-		return failed(CodeIncompatible, fmt.Sprintf("the server answered %d", resp.StatusCode), nil)
+		return failed(CodeIncompatible, fmt.Sprintf("the server responded with %d", resp.StatusCode), nil)
 	case err != nil || len(reason) == 0:
 		return failed(CodeNotReady, "not ready", err)
 	}

@@ -170,7 +170,7 @@ func splitAddr(ctx context.Context, addr string) (ip string, port int, err error
 	}
 	number, err := strconv.ParseUint(service, 10, 16)
 	if err != nil {
-		return "", 0, fmt.Errorf("%q is no port number", service)
+		return "", 0, fmt.Errorf("%q is not a port number", service)
 	}
 	if host == "" {
 		return "0.0.0.0", int(number), nil

@@ -67,7 +67,7 @@ type DoctorConfig struct {
 func Doctor(ctx context.Context, cfg DoctorConfig) Report {
 	d := &doctor{ctx: ctx}
 	full, err := cfg.Validate()
-	if d.note("configuration", "values", err, "all values are acceptable"); err != nil {
+	if d.note("configuration", "values", err, "all values are valid"); err != nil {
 		return d.report
 	}
 	state, err := config.ParseStateStore(full.StateStore)
@@ -126,7 +126,7 @@ func (d *doctor) dataDir(cfg config.Config) {
 	info, err := os.Stat(cfg.DataDir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		d.add(area, "folder", SeverityOK, "it does not exist yet and will be made")
+		d.add(area, "folder", SeverityOK, "the folder does not exist yet and will be created")
 		return
 	case err != nil:
 		d.add(area, "folder", SeverityError, err.Error())
@@ -135,9 +135,9 @@ func (d *doctor) dataDir(cfg config.Config) {
 		d.add(area, "folder", SeverityError, cfg.DataDir+" is not a folder")
 		return
 	case info.Mode().Perm()&secret.GroupAndOtherBits != 0:
-		d.add(area, "permissions", SeverityWarning, fmt.Sprintf("%s has mode %04o, others can look in: use chmod 700", cfg.DataDir, info.Mode().Perm()))
+		d.add(area, "permissions", SeverityWarning, fmt.Sprintf("%s has mode %04o, so other users have access: use chmod 700", cfg.DataDir, info.Mode().Perm()))
 	default:
-		d.add(area, "permissions", SeverityOK, "only the owner can look in")
+		d.add(area, "permissions", SeverityOK, "only the owner has access")
 	}
 }
 
@@ -145,10 +145,10 @@ func (d *doctor) secretsKey(cfg config.Config) {
 	const area = "data dir"
 	key, err := secret.FindKey(cfg.SecretsKeyFile, cfg.DataDir)
 	if key == nil && err == nil {
-		d.add(area, "secrets key", SeverityOK, "it will be made at first start")
+		d.add(area, "secrets key", SeverityOK, "the key will be created at the first start")
 		return
 	}
-	d.note(area, "secrets key", err, "it can be used; keep a copy, sealed records cannot be read without it")
+	d.note(area, "secrets key", err, "the key is valid; keep a copy, because the secrets in records cannot be read without it")
 }
 
 // files reads the other files that a node reads when it starts.

@@ -138,7 +138,7 @@ func (n *Node) onHello(body []byte) ([]byte, error) {
 	text, err := n.sealer.Open(helloName, hello.GetSealed())
 	res := &clusterpb.HelloResult{SameKey: err == nil && string(text) == helloText, Roots: n.cfg.FileRoots}
 	if !strings.HasPrefix(hello.GetMarker(), markerPrefix) || filepath.Base(hello.GetMarker()) != hello.GetMarker() {
-		return nil, fmt.Errorf("%q is no name of a marker", hello.GetMarker())
+		return nil, fmt.Errorf("%q is not a valid marker name", hello.GetMarker())
 	}
 	ours := cleaned(n.cfg.FileRoots)
 	for _, root := range cleaned(hello.GetRoots()) {

@@ -111,7 +111,7 @@ func (d *doctor) teams(cfg config.Config, records storage.RecordStore) {
 	}
 	problems := teams.Problems(teamsConfig(cfg, set), m, time.Now())
 	if cfg.APITokenFile == "" && len(m.GetTokens()) > 0 {
-		problems = append(problems, "there are tokens with roles, but without api-token-file everybody may do everything")
+		problems = append(problems, "there are tokens with roles, but without api-token-file all callers have full access")
 	}
 	for _, problem := range problems {
 		d.add(area, "record", SeverityWarning, problem)

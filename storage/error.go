@@ -61,6 +61,9 @@ var (
 // also reports it for missing objects to callers that may not list their bucket.
 var ErrNotPermitted = errors.New("these credentials may not do that")
 
+// ErrNoBucket is a cause of ErrNotFound: the server reports that the whole bucket is missing.
+var ErrNoBucket = errors.New("the bucket does not exist")
+
 // Error is how every store reports a failure.
 type Error struct {
 	// Op is the operation, for example "create" or "put part".

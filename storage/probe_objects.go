@@ -79,7 +79,7 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 		return unknown(err)
 	}
 	if _, err := p.store.Stat(ctx, p.name); !errors.Is(err, ErrNotFound) {
-		return failed("something is visible before it is complete")
+		return failed("an object is visible before it is complete")
 	}
 	if _, err := p.store.Complete(ctx, b.up, b.parts, b.opts); err != nil {
 		return unknown(err)
@@ -90,13 +90,13 @@ func (p *objectProbe) publish(ctx context.Context) finding {
 	case err != nil:
 		return unknown(err)
 	case info.Size != b.opts.Size || (info.HasCRC64 && info.CRC64 != b.opts.CRC64):
-		return failed("what was published is not what was sent")
+		return failed("the stored object differs from the data that was sent")
 	case info.Token != b.opts.Token:
-		return failed("the store does not keep the token that tells whose object it is")
+		return failed("the store does not keep the token that identifies the writer of an object")
 	case !info.HasCRC64:
 		return warned("the store keeps no checksum")
 	}
-	return passed("published whole")
+	return passed("the object appeared only when complete")
 }
 
 func (p *objectProbe) publishAgain(ctx context.Context) finding {

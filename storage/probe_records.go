@@ -83,7 +83,7 @@ func (p *probe) holds(ctx context.Context, key string, body []byte, version Vers
 	case err != nil:
 		return unknown(err), false
 	case !bytes.Equal(rec.Body, body) || rec.Version != version:
-		return failed("another body or version was read than was written"), false
+		return failed("the body or version that was read differs from what was written"), false
 	}
 	return finding{}, true
 }
@@ -239,7 +239,7 @@ func (p *probe) race(ctx context.Context, key string, old Version) finding {
 	case winners > 1:
 		return failed("%d of %d concurrent writers won", winners, racers)
 	case winners == 0:
-		return unknown(fmt.Errorf("nobody won: %w", errs[0]))
+		return unknown(fmt.Errorf("no writer won: %w", errs[0]))
 	}
 	if f, ok := p.holds(ctx, key, bodies[last], versions[last]); !ok {
 		return f
@@ -255,7 +255,7 @@ func (p *probe) clock(ctx context.Context) finding {
 	skew, err := s.ClockSkew(ctx)
 	switch {
 	case errors.Is(err, ErrUnsupported):
-		return warned("the store does not tell its time")
+		return warned("the store does not report its time")
 	case err != nil:
 		return unknown(err)
 	}

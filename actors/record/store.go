@@ -53,7 +53,7 @@ func (w *Store) Write(ctx context.Context, key string, old storage.Version, body
 			w.Meter.Fenced()
 			return "", ErrFenced
 		case failures == 1 && storage.KindOf(err) == storage.ErrFull:
-			w.Logger.ErrorContext(ctx, "there is no space left for records: make room in the data folder, and transfers go on", slog.Any("error", err))
+			w.Logger.ErrorContext(ctx, "there is no space left for records: free up space in the data folder, and transfers resume", slog.Any("error", err))
 		}
 		if err := retry.Wait(ctx, failures, w.Random); err != nil {
 			return "", err

@@ -84,7 +84,7 @@ func EncodeCommand(id, etag string, ev transfer.Event, sealer Sealer) (*clusterp
 		}
 		c.Command = &clusterpb.CommandCall_Update{Update: update}
 	default:
-		return nil, fmt.Errorf("%T is no command", ev)
+		return nil, fmt.Errorf("%T is not a command", ev)
 	}
 	return c, nil
 }

@@ -46,9 +46,9 @@ func TestErrorsNameTheirSubjectAndAdviseOnce(t *testing.T) {
 	}
 	expand := strings.NewReplacer("$URL", url, "$HOST", strings.TrimPrefix(url, "http://"), "$DIR", dir).Replace
 	for _, c := range []struct{ command, want string }{
-		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: the server answered 404 Not Found [http.status]\n  Check the URL.\n"},
-		{"get -q $URL/418 $DIR/b", "$URL/418: the server answered 418 I'm a teapot [http.status]\n"},
-		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server answered 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired.\n"},
+		{"get -fsSL $URL/404?token=sesame $DIR/a", "$URL/404: the server responded with 404 Not Found [http.status]\n  Check the URL.\n"},
+		{"get -q $URL/418 $DIR/b", "$URL/418: the server responded with 418 I'm a teapot [http.status]\n"},
+		{"get -q $URL/403 $DIR/c --timeout 600", "$URL/403: the server responded with 403 Forbidden [http.status]\n  Check that the login has permission, and that a signed URL or the cookies have not expired.\n"},
 		{"get -q https://$HOST/a $DIR/d --retries 0 --timeout 1d", "https://$HOST/a: the server $HOST responds with plain HTTP, not TLS; use http:// [tls.handshake]\n"},
 		{"get -q $URL/a $DIR/mine", "$DIR/mine already exists [dest.exists]\n  Pass --if-exists overwrite or --if-exists skip, or --if-newer to replace the file only if it has changed.\n"},
 		{"get -q $URL/a $DIR/e --checksum sha512:abc", "sha512 has 128 hexadecimal digits, but this value has 3 characters [checksum.invalid]\n"},
@@ -69,7 +69,7 @@ func TestListSummarySaysWhatWasDownloaded(t *testing.T) {
 		{"a b", `^2/2 files, 16 B: 2 downloaded, 0 kept  \S+ \(.*/s\)\n$`},
 		{"a b", `^2/2 files, 16 B: 0 downloaded, 2 kept  \S+\n$`},
 		{"a b c", `^3/3 files, 24 B: 1 downloaded \(8 B\), 2 kept `},
-		{"a 404", `^1/2 files, 1 failed, 8 B: 0 downloaded, 1 kept .*\n.*/out/404: .*/404: the server answered 404`},
+		{"a 404", `^1/2 files, 1 failed, 8 B: 0 downloaded, 1 kept .*\n.*/out/404: .*/404: the server responded with 404`},
 	} {
 		if err := os.WriteFile(list, []byte(url+"/"+strings.ReplaceAll(c.names, " ", "\n"+url+"/")), 0o600); err != nil {
 			t.Fatal(err)

@@ -40,7 +40,7 @@ func (b *builder) parsePrefetchList(text []byte) error {
 	for i, uri := range list.URIs {
 		uri = strings.TrimSpace(uri)
 		if !isWeb(uri) {
-			return fmt.Errorf("uri %d is no http or https URL", i+1)
+			return fmt.Errorf("uri %d is not an http or https URL", i+1)
 		}
 		b.Entries = append(b.Entries, Entry{Line: i + 1, URL: uri})
 	}

@@ -12,7 +12,7 @@ import (
 // The causes with which a watchdog cancels an exchange.
 var (
 	ErrStall    = errors.New("no byte came in time")
-	ErrNoAnswer = errors.New("no answer came in time")
+	ErrNoAnswer = errors.New("no response arrived in time")
 	errClosed   = errors.New("the body was closed")
 )
 

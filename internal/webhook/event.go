@@ -104,7 +104,7 @@ func (e Event) Marshal() ([]byte, error) {
 		e.Time.UTC().Format(time.RFC3339Nano), JSONContentType, e.Data,
 	})
 	if err != nil {
-		return nil, errcode.Errorf(errcode.Internal, "the data of an event is no JSON")
+		return nil, errcode.Errorf(errcode.Internal, "the data of an event is not valid JSON")
 	}
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n")), nil
 }

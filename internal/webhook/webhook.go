@@ -160,7 +160,7 @@ func sameReceiver(status int, from, to *url.URL) bool {
 	return false
 }
 
-var errLongAnswer = errors.New("the answer is longer than is read of it")
+var errLongAnswer = errors.New("the response is longer than the read limit")
 
 func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network.Auth) (*http.Response, *network.Exchange, error) {
 	c := w.secure
@@ -204,7 +204,7 @@ func (w *Client) send(ctx context.Context, u *url.URL, d Delivery, auth *network
 func refused(a Answer, u *url.URL) *errcode.Error {
 	e := &errcode.Error{
 		Code: errcode.WebhookStatus, Op: "deliver", Subject: u.Host, Status: a.Status, RetryAfter: a.RetryAfter,
-		Message: strings.TrimSpace(fmt.Sprintf("the receiver answered %d %s", a.Status, http.StatusText(a.Status))),
+		Message: strings.TrimSpace(fmt.Sprintf("the receiver responded with %d %s", a.Status, http.StatusText(a.Status))),
 	}
 	switch {
 	case a.Status == http.StatusGone:

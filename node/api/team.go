@@ -108,7 +108,7 @@ func (t teamService) CreateToken(ctx context.Context, req *connect.Request[pb.Cr
 	s := auth.SessionOf(ctx)
 	switch role := teams.Role(req.Msg.GetRole()); {
 	case !t.authenticates:
-		return nil, errcode.Errorf(errcode.TokenInvalid, "this server lets everybody in, so a token would restrict nobody; start the server with --api-token-file")
+		return nil, errcode.Errorf(errcode.TokenInvalid, "this server does not authenticate callers, so a token would have no effect; start the server with --api-token-file")
 	case role.OfCluster() && s.Role != teams.Root:
 		return nil, errcode.Errorf(errcode.Denied, "%s has the role %s, and may give only the roles viewer, writer and admin", s.Name, s.Role)
 	}

@@ -44,7 +44,7 @@ func (s Session) Methods() []string { return s.rights.methods() }
 func (s Session) check(route string) error {
 	rule, found := rules[route]
 	if !found {
-		return errcode.Errorf(errcode.Denied, "this route has no rule, so nobody may use it")
+		return errcode.Errorf(errcode.Denied, "this route has no access rule, so all requests are denied")
 	}
 	if s.rights&rule.needs != 0 {
 		return nil

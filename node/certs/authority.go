@@ -40,22 +40,22 @@ type authority struct {
 func newAuthority(now time.Time) (*authority, []byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make the authority's key: %w", err)
+		return nil, nil, fmt.Errorf("generate the CA key: %w", err)
 	}
 	template := &x509.Certificate{
 		// The random text distinguishes the CAs of different folders.
-		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit authority " + rand.Text()[:8]},
+		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: "godwit CA " + rand.Text()[:8]},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityDays * day),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		IsCA:     true, BasicConstraintsValid: true, MaxPathLenZero: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("sign the authority's certificate: %w", err)
+		return nil, nil, fmt.Errorf("sign the CA certificate: %w", err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the authority's certificate: %w", err)
+		return nil, nil, fmt.Errorf("read the CA certificate: %w", err)
 	}
 	keyPEM, err := encodeKey(key)
 	return &authority{cert: cert, certPEM: encodeCert(der), key: key}, keyPEM, err
@@ -109,11 +109,11 @@ type subject struct {
 func (a *authority) sign(subject subject, now time.Time) (certPEM, keyPEM []byte, until time.Time, err error) {
 	until = earlier(now.Add(leafDays*day), a.cert.NotAfter)
 	if !until.After(now) {
-		return nil, nil, until, fmt.Errorf("%w: it has expired on %s", ErrAuthority, a.cert.NotAfter.Format(time.DateOnly))
+		return nil, nil, until, fmt.Errorf("%w: its certificate expired on %s", ErrAuthority, a.cert.NotAfter.Format(time.DateOnly))
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, until, fmt.Errorf("make a key for %s: %w", subject.name, err)
+		return nil, nil, until, fmt.Errorf("generate a key for %s: %w", subject.name, err)
 	}
 	template := &x509.Certificate{
 		Subject:   pkix.Name{Organization: []string{"godwit"}, CommonName: subject.name},

@@ -75,7 +75,7 @@ type content struct {
 func Init(dir string) (Bundle, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
-		return Bundle{}, fmt.Errorf("make an authority in %s: %w", dir, err)
+		return Bundle{}, fmt.Errorf("create a CA in %s: %w", dir, err)
 	}
 	a, key, err := newAuthority(time.Now())
 	if err != nil {
@@ -84,9 +84,9 @@ func Init(dir string) (Bundle, error) {
 	files := []content{
 		{File{AuthorityCert, "CA certificate"}, publicMode, a.certPEM},
 		{File{authorityKey, "CA key: keep it off the nodes"}, privateMode, key},
-		{File{GossipKey, "key that nodes encrypt gossip with"}, privateMode, sharedKey()},
-		{File{SecretsKey, "key that seals secrets in records: keep a copy elsewhere"}, privateMode, sharedKey()},
-		{File{Token, "token of the API"}, privateMode, []byte(rand.Text() + "\n")},
+		{File{GossipKey, "gossip encryption key"}, privateMode, sharedKey()},
+		{File{SecretsKey, "key that encrypts secrets in records: keep a copy elsewhere"}, privateMode, sharedKey()},
+		{File{Token, "API token"}, privateMode, []byte(rand.Text() + "\n")},
 	}
 	if err := os.MkdirAll(dir, folderMode); err != nil {
 		return Bundle{}, fmt.Errorf("make %s: %w", dir, err)
@@ -146,8 +146,8 @@ func Node(dir, name string, hosts []string) (Bundle, error) {
 		return Bundle{}, err
 	}
 	return issue(dir, subject{name, hosts}, []content{
-		{File{NodeCert, "certificate of the node"}, publicMode, nil},
-		{File{NodeKey, "its key"}, privateMode, nil},
+		{File{NodeCert, "node certificate"}, publicMode, nil},
+		{File{NodeKey, "private key of the certificate"}, privateMode, nil},
 	}, GossipKey, SecretsKey, Token)
 }
 
@@ -158,8 +158,8 @@ var loopback = []string{"localhost", "127.0.0.1", "::1"}
 // for clients only, and the token. Its errors are those of Node.
 func Client(dir, name string) (Bundle, error) {
 	return issue(dir, subject{name, nil}, []content{
-		{File{ClientCert, "certificate of the caller"}, publicMode, nil},
-		{File{ClientKey, "its key"}, privateMode, nil},
+		{File{ClientCert, "client certificate"}, publicMode, nil},
+		{File{ClientKey, "private key of the certificate"}, privateMode, nil},
 	}, Token)
 }
 
@@ -198,9 +198,9 @@ func issue(dir string, subject subject, files []content, copies ...string) (Bund
 
 // sharedFiles are the descriptions of the shared files.
 var sharedFiles = map[string]string{
-	GossipKey:  "key that nodes encrypt gossip with, the same everywhere",
-	SecretsKey: "key that seals secrets in records, the same everywhere",
-	Token:      "token of the API",
+	GossipKey:  "gossip encryption key, the same on all nodes",
+	SecretsKey: "key that encrypts secrets in records, the same on all nodes",
+	Token:      "API token",
 }
 
 // publish writes a folder under a temporary name and then renames it.

@@ -36,7 +36,7 @@ func IsProtectedURL(raw string) bool {
 
 func (c *Config) checkIssuers() error {
 	if len(c.Issuers) > 0 && c.APITokenFile == "" {
-		return Errorf("issuers", "needs api-token-file: without it the API authenticates nobody")
+		return Errorf("issuers", "needs api-token-file: without it the API does not authenticate callers")
 	}
 	c.Issuers = maps.Clone(c.Issuers)
 	names := map[string]string{}

@@ -129,7 +129,7 @@ func (c *checker) checkRecord(one stored) {
 		c.report.Records[name]++
 	}
 	if one.readErr != nil {
-		c.addFinding(SeverityError, one.Key, "its bytes are lost: %s", one.readErr)
+		c.addFinding(SeverityError, one.Key, "the record's data is lost: %s", one.readErr)
 		return
 	}
 	m, wrong := checkStored(one.Key, one.Body)
@@ -141,7 +141,7 @@ func (c *checker) checkRecord(one stored) {
 		c.addFinding(SeverityError, one.Key, "%s", wrong.why)
 		return
 	case info.kind == kindUnknown:
-		c.addFinding(SeverityWarning, one.Key, "this version knows no such record")
+		c.addFinding(SeverityWarning, one.Key, "this version does not know this kind of record")
 		return
 	}
 	c.links.note(one.Key, m)

@@ -75,14 +75,14 @@ func TestEveryKindOfDamage(t *testing.T) {
 	r := check(t, CheckConfig{Records: w.records, Sealer: wrongKeyOpener{}})
 	for subject, want := range map[string]string{
 		recordKey(kindTransfer, "sum"): "checksum", recordKey(kindTransfer, "bytes"): "not readable", recordKey(kindTask, "owner"): "owner",
-		recordKey(kindTask, "body"): "body is not readable", recordKey(kindTransfer, "other"): `of "another"`, "shards/000/t/lost": "no node looks for it there",
+		recordKey(kindTask, "body"): "body is not readable", recordKey(kindTransfer, "other"): `belongs to "another"`, "shards/000/t/lost": "in the wrong folder",
 		recordKey(kindTransfer, "sealed"): "another key", recordKey(kindTransfer, "alone"): "the group it belongs to is missing",
 		recordKey(kindCompletion, "waits"): "a member that it waits for is missing", recordKey(kindCompletion, "fired"): "its task is missing", "nodes/n2": "not readable",
-		recordKey(kindTransfer, "newer"): "format 9", "some/other": "no such record",
+		recordKey(kindTransfer, "newer"): "format 9", "some/other": "does not know this kind",
 	} {
 		found := find(r, subject)
 		severity := SeverityError
-		if strings.Contains(want, "format") || strings.Contains(want, "no such") {
+		if strings.Contains(want, "format") || strings.Contains(want, "does not know") {
 			severity = SeverityWarning
 		}
 		if len(found) != 1 || !strings.Contains(found[0].Detail, want) || found[0].Severity != severity {

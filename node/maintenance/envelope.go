@@ -98,32 +98,32 @@ func openEnvelope(body []byte) (*recordpb.Envelope, *fault) {
 // key. The message is nil for kinds that are not decoded here.
 func checkStored(key string, body []byte) (proto.Message, *fault) {
 	if !storage.ValidKey(key) || len(body) > storage.MaxRecordSize {
-		return nil, &fault{why: "its key or its length is not acceptable"}
+		return nil, &fault{why: "the record has an invalid key or size"}
 	}
 	info := parseKey(key)
 	switch info.kind {
 	case kindCluster:
 		m := &recordpb.Cluster{}
 		if proto.Unmarshal(body, m) != nil || m.GetId() == "" {
-			return nil, &fault{why: "it is not readable"}
+			return nil, &fault{why: "the record is not readable"}
 		}
 		return m, nil
 	case kindLease:
 		m := &recordpb.Lease{}
 		if proto.Unmarshal(body, m) != nil || m.GetNode() != info.id {
-			return nil, &fault{why: "it is not readable, or another node's"}
+			return nil, &fault{why: "the record is not readable, or belongs to another node"}
 		}
 		return m, nil
 	case kindRemote:
 		m := &recordpb.Remote{}
 		if proto.Unmarshal(body, m) != nil || m.GetAccount().GetRemote() != info.id {
-			return nil, &fault{why: "it is not readable, or belongs to another remote"}
+			return nil, &fault{why: "the record is not readable, or belongs to another remote"}
 		}
 		return m, nil
 	case kindTeams:
 		m, err := record.DecodeTeams(body)
 		if err != nil {
-			return nil, &fault{why: "it is not readable"}
+			return nil, &fault{why: "the record is not readable"}
 		}
 		return m, nil
 	case kindProbe, kindMember, kindLink, kindWarm, kindUnknown:
@@ -164,11 +164,11 @@ func checkBody(info keyInfo, body []byte) (proto.Message, *fault) {
 	}
 	switch {
 	case proto.Unmarshal(body, m) != nil:
-		return nil, &fault{why: "its body is not readable"}
+		return nil, &fault{why: "the record's body is not readable"}
 	case id() != info.id:
-		return nil, &fault{why: fmt.Sprintf("it is of %q", id())}
+		return nil, &fault{why: fmt.Sprintf("the record belongs to %q", id())}
 	case info.folder != record.FolderOf(info.id):
-		return nil, &fault{why: "no node looks for it there, but in " + record.FolderOf(info.id)}
+		return nil, &fault{why: "the record is in the wrong folder; nodes look for it in " + record.FolderOf(info.id)}
 	}
 	return m, nil
 }

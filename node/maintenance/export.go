@@ -15,7 +15,7 @@ import (
 
 // ErrNoStore is wrapped by the errors for a place without state, or whose cluster record cannot be
 // read.
-var ErrNoStore = errors.New("there is no state of a cluster")
+var ErrNoStore = errors.New("the store holds no cluster state")
 
 // Export writes a copy of all records except the leases of nodes. Nodes may keep running: each
 // record is read atomically, at some time during the export. Damaged records are omitted, and named

@@ -196,7 +196,7 @@ func nextEntry(archive *tar.Reader, maxSize int64) (string, []byte, error) {
 	case err != nil:
 		return "", nil, invalidCopy("%s", err)
 	case header.Typeflag != tar.TypeReg || header.Size > maxSize:
-		return "", nil, invalidCopy("%q is no file, or too long", header.Name)
+		return "", nil, invalidCopy("%q is not a regular file, or is too large", header.Name)
 	}
 	body, err := io.ReadAll(archive)
 	if err != nil {

@@ -177,13 +177,13 @@ func (c *checker) explain(s candidate, claims *claims) (why string, deletable bo
 	case s.published != nil && claims.sources[locator.RedactURL(s.url())]:
 		return "", false
 	case s.published != nil:
-		return "content to be sent that no transfer names", true
+		return "temporary upload data that no transfer refers to", true
 	case s.spooled:
-		return "content to be sent that never became whole", true
+		return "incomplete temporary upload data", true
 	}
 	switch claims.classify(s.scheme, *s.pending) {
 	case uploadOrphaned:
-		return "an upload that its transfer, which has ended, does not name", true
+		return "an upload left behind by a transfer that has ended", true
 	case uploadUnclaimed:
 		return "an upload whose destination no record names; it may belong to another installation", c.Unclaimed
 	}
@@ -220,7 +220,7 @@ func (c *checker) candidates(ctx context.Context) ([]candidate, error) {
 			return nil, context.Cause(ctx)
 		}
 		if err != nil {
-			c.addFinding(SeverityWarning, place, "cannot be looked into: %s", err)
+			c.addFinding(SeverityWarning, place, "cannot be listed: %s", err)
 		}
 		out = append(out, found...)
 	}

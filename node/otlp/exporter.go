@@ -80,7 +80,7 @@ func (e *exporter) send(ctx context.Context, body []byte) (retry bool, err error
 	defer answer.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10)) // so that the connection can be reused
 	if answer.StatusCode/100 != 2 {
-		return slices.Contains(retryableStatuses, answer.StatusCode), fmt.Errorf("the collector answered %s", answer.Status)
+		return slices.Contains(retryableStatuses, answer.StatusCode), fmt.Errorf("the collector responded with %s", answer.Status)
 	}
 	return false, nil
 }

@@ -119,7 +119,7 @@ func answer(res *http.Response) ([]byte, error) {
 	text := strings.ToValidUTF8(strings.TrimSpace(string(body)), "")
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read the answer: %w", err)
+		return nil, fmt.Errorf("read the response: %w", err)
 	case res.StatusCode == http.StatusOK:
 		return body, nil
 	case res.StatusCode < http.StatusInternalServerError:

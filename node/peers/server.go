@@ -61,7 +61,7 @@ func Serve(listener net.Listener, config *tls.Config, incarnation string, handle
 	go func() {
 		defer close(s.served)
 		if err := serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("other nodes are not answered any more", slog.Any("error", err))
+			log.Error("requests of other nodes are no longer served", slog.Any("error", err))
 		}
 	}()
 	return s

@@ -87,7 +87,7 @@ func expressible(m *pb.Transfer) *errcode.Error {
 	}
 	switch {
 	case m.GetChecksums().GetCrc64Nvme() != "":
-		return unsupported("checksums.crc64nvme", "a SHA-256, SHA-512, SHA-384, SHA-1 or MD5 can be declared")
+		return unsupported("checksums.crc64nvme", "the expected checksum must be a SHA-256, SHA-512, SHA-384, SHA-1 or MD5")
 	case declaredTwice(m.GetChecksums()):
 		return &errcode.Error{Code: errcode.Checksum, Field: "transfer.checksums", Message: "pass only one of SHA-512, SHA-384, SHA-1 and MD5"}
 	case ofTasksOnly(m.GetResolver()):

@@ -196,13 +196,13 @@ func runActivity(run *tree.Run) string {
 	case run.Status == tree.StatusCanceled:
 		return "was canceled"
 	case run.Status == tree.StatusPaused:
-		return fmt.Sprintf("is paused with %d files to do", counts.Pending.Files)
+		return fmt.Sprintf("is paused with %d files left", counts.Pending.Files)
 	case run.Step == tree.StepDelete:
 		return fmt.Sprintf("is deleting %d files", counts.Deletable.Files)
 	case run.Step == tree.StepRetry:
 		return "is retrying the files that have failed"
 	case !run.Planned:
-		return fmt.Sprintf("has listed %d paths so far, and has %d files to do", run.Cursor.Paths, counts.Pending.Files)
+		return fmt.Sprintf("has listed %d paths so far, and has %d files left", run.Cursor.Paths, counts.Pending.Files)
 	}
-	return fmt.Sprintf("has listed all %d paths, and has %d files to do", run.Cursor.Paths, counts.Pending.Files)
+	return fmt.Sprintf("has listed all %d paths, and has %d files left", run.Cursor.Paths, counts.Pending.Files)
 }

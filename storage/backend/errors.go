@@ -67,6 +67,14 @@ func storeMessage(e *storage.Error) string {
 	return e.Name + ": " + e.Kind.Error() + ": " + e.Err.Error()
 }
 
+// MissingSource returns the error for a source that its store did not find.
+func MissingSource(err error) *errcode.Error {
+	if errors.Is(err, storage.ErrNoBucket) {
+		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
+	}
+	return errcode.Errorf(errcode.SourceMissing, "the source does not exist")
+}
+
 // IsFolder returns the error for reading a folder as a file.
 func IsFolder() *errcode.Error {
 	return errcode.Errorf(errcode.Status, "the URL names a folder; name a file in it, or download all its files with get -r")

@@ -58,7 +58,7 @@ func checkName(op, name string) error {
 	case strings.ContainsRune(name, 0):
 		return disk.Invalid(op, name, "a path holds no zero byte")
 	case filepath.Dir(name) == name:
-		return disk.Invalid(op, name, "the root folder is no file")
+		return disk.Invalid(op, name, "the root folder is not a file")
 	case len(filepath.Base(name)) > maxName:
 		return disk.Invalid(op, name, "the file name is too long")
 	}

@@ -103,7 +103,7 @@ func checkParts(name string, parts []storage.Part, opts storage.CompleteOptions)
 		case i > 0 && p.Number <= parts[i-1].Number:
 			return wrong("part %d follows part %d", p.Number, parts[i-1].Number)
 		case p.Offset != size:
-			return wrong("part %d lies at byte %d, not at %d", p.Number, p.Offset, size)
+			return wrong("part %d starts at byte %d, not at %d", p.Number, p.Offset, size)
 		case p.Size < minPart && i < len(parts)-1:
 			return invalid(op, name, fmt.Sprintf("part %d of %d bytes is too small", p.Number, p.Size))
 		}

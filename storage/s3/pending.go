@@ -20,7 +20,7 @@ func splitPlace(op, place string) (bucket, prefix string, err error) {
 		return "", "", err
 	}
 	if prefix != "" && ValidateKey(prefix) != nil {
-		return "", "", invalid(op, place, "is no folder of a bucket")
+		return "", "", invalid(op, place, "is not a folder in a bucket")
 	}
 	return bucket, prefix, nil
 }

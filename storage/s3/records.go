@@ -107,7 +107,7 @@ func (s *Records) put(ctx context.Context, op, key string, body []byte, n answer
 func (s *Records) Get(ctx context.Context, key string) (storage.Record, error) {
 	const op = "get"
 	if !storage.ValidKey(key) {
-		return storage.Record{}, invalid(op, printable(key), "is no record key")
+		return storage.Record{}, invalid(op, printable(key), "is not a record key")
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -139,7 +139,7 @@ func (s *Records) List(ctx context.Context, prefix, startAfter string, limit int
 func (s *Records) ListVersions(ctx context.Context, prefix, startAfter string, limit int) ([]storage.Listed, error) {
 	const op = "list"
 	if !storage.ValidPrefix(prefix) || limit < 1 {
-		return nil, invalid(op, printable(prefix), "is no prefix of record keys, or the limit is not positive")
+		return nil, invalid(op, printable(prefix), "is not a prefix of record keys, or the limit is not positive")
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout*time.Duration(1+limit/maxPage))
 	defer cancel()
@@ -211,7 +211,7 @@ func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err e
 
 func checkRecord(op, key string, body []byte) error {
 	if !storage.ValidKey(key) {
-		return invalid(op, printable(key), "is no record key")
+		return invalid(op, printable(key), "is not a record key")
 	}
 	if len(body) > storage.MaxRecordSize {
 		return invalid(op, key, "record is too long")

@@ -19,10 +19,10 @@ func (s State) WhyWaiting(running int, now time.Time) string {
 		return text
 	}
 	if limit := s.Spec.slots(running + 1); running >= limit {
-		return fmt.Sprintf("it waits for its turn in the transfer group %s, which runs %d at a time", s.Spec.Name, limit)
+		return fmt.Sprintf("the transfer waits for its turn in the transfer group %s, which runs %d at a time", s.Spec.Name, limit)
 	}
 	if s.Spec.StrictOrder {
-		return "it waits for its turn in the transfer group " + s.Spec.Name + ", whose strict order lets nothing overtake a member that is paused or waits"
+		return "the transfer waits for its turn in the transfer group " + s.Spec.Name + ", whose strict order keeps it behind a paused or waiting member"
 	}
-	return "it waits for its turn in the transfer group " + s.Spec.Name
+	return "the transfer waits for its turn in the transfer group " + s.Spec.Name
 }

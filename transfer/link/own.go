@@ -76,5 +76,5 @@ func DecideOwn(spec *request.Spec, now time.Time) Decision {
 		return Decision{}
 	}
 	until := table.NextOpen(now, spec.Direction)
-	return Decision{transfer.PauseSystemPolicy, until, "the schedule of --limit-rate stops it until " + FormatTime(now, until)}
+	return Decision{transfer.PauseSystemPolicy, until, "the schedule of --limit-rate stops the transfer until " + FormatTime(now, until)}
 }

@@ -322,7 +322,7 @@ func (s *scheduler) explain(id string, now time.Time) string {
 	case e.request.NotBefore.After(now):
 		return Delayed(e.request.NotBefore)
 	case s.held[e.shard] != nil:
-		return "it is moving to another node"
+		return "the transfer is moving to another node"
 	case e.tenant.capped():
 		return e.tenant.whyCapped()
 	case !s.hasSlot() || !s.mayUseSlot(e.request.Host):
@@ -334,12 +334,12 @@ func (s *scheduler) explain(id string, now time.Time) string {
 		}
 		return "all connections to " + e.request.Host + " are in use" + others
 	}
-	return "it is about to run"
+	return "the transfer is about to run"
 }
 
 // Delayed returns the explanation for a job that is retried later.
 func Delayed(until time.Time) string {
-	return "it waits until " + until.UTC().Format(time.RFC3339) + " before it tries again"
+	return "the transfer waits until " + until.UTC().Format(time.RFC3339) + " before the next attempt"
 }
 
 // before orders waiters by rank. Jobs that were started before come first, because they hold

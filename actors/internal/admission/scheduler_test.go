@@ -80,7 +80,7 @@ func TestSchedulerHold(t *testing.T) {
 	if got := idsOf(a.admit(at(20))); !slices.Equal(got, []string{"other"}) {
 		t.Errorf("admitted %v", got)
 	}
-	if why := a.explain("held", at(20)); why == "" || why == "it is about to run" {
+	if why := a.explain("held", at(20)); why == "" || why == "the transfer is about to run" {
 		t.Errorf("held because %q", why)
 	}
 	if next := a.next(); !next.Equal(at(30)) {
@@ -156,8 +156,8 @@ func TestSchedulerWhy(t *testing.T) {
 	a.add(newRequest("ready", func(w *Request) { w.Host = "i" }))
 	tests := map[string]string{
 		"host":    "all connections to h are in use",
-		"time":    "it waits until 2026-01-01T00:01:00Z before it tries again",
-		"ready":   "it is about to run",
+		"time":    "the transfer waits until 2026-01-01T00:01:00Z before the next attempt",
+		"ready":   "the transfer is about to run",
 		"runs":    "",
 		"unknown": "",
 	}

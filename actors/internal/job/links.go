@@ -52,7 +52,7 @@ func (c *Config) decide(s *transfer.State) link.Decision {
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Message: why}
 	}
 	if spec.Start.After(now) {
-		why := "it is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
+		why := "the transfer is scheduled to start at " + link.FormatTime(now.Local(), spec.Start.Local())
 		return link.Decision{Pause: transfer.PauseSystemPolicy, Until: spec.Start, Message: why}
 	}
 	if own := link.DecideOwn(spec, now); own.Pause != "" {

@@ -117,5 +117,5 @@ func (t *job) whyQueued() string {
 	if !t.awaitsTrial() {
 		return ""
 	}
-	return "its node ended several times while it was running; such transfers start one at a time"
+	return "a node stopped several times while running this transfer; such transfers start one at a time"
 }

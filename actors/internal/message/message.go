@@ -37,7 +37,7 @@ type Answer struct {
 func AnswerAs[R any](answer any, err error) (R, error) {
 	res, ok := answer.(R)
 	if err == nil && !ok {
-		err = errcode.Errorf(errcode.Internal, "an answer of type %T", answer)
+		err = errcode.Errorf(errcode.Internal, "a response of type %T", answer)
 	}
 	return res, err
 }

@@ -330,7 +330,7 @@ func (h *holder) onWritten(ctx actor.Context, msg *written) {
 		h.endRenewals(ctx)
 	case storage.KindOf(msg.err) == storage.ErrFull && !h.full:
 		h.full = true
-		h.cfg.Logger.Error("there is no space left for the lease of this node: make room in the data folder, and transfers go on", slog.Any("error", msg.err))
+		h.cfg.Logger.Error("there is no space left for the lease of this node: free up space in the data folder, and transfers resume", slog.Any("error", msg.err))
 	default:
 		h.cfg.Logger.Warn("lease not renewed", slog.Any("error", msg.err))
 	}

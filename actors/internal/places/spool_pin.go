@@ -13,6 +13,7 @@ import (
 	"godwit/actors/internal/send"
 	"godwit/actors/record"
 	"godwit/storage"
+	"godwit/storage/backend"
 	"godwit/transfer/errcode"
 	"godwit/transfer/namespace"
 	"godwit/transfer/request"
@@ -113,7 +114,7 @@ func pin(ctx context.Context, store storage.ObjectStore, source, field string) (
 	e.Op, e.Field = createOp, field
 	switch storage.KindOf(err) {
 	case storage.ErrNotFound, storage.ErrNotFolder:
-		e.Code, e.Message = errcode.SourceMissing, "the source does not exist"
+		e.Code, e.Message = errcode.SourceMissing, backend.MissingSource(err).Message
 	}
 	return request.Pin{}, &e
 }

@@ -41,7 +41,7 @@ func Ask(ctx context.Context, through Requester, at record.Address, op string, r
 		return nil
 	}
 	if err := proto.Unmarshal(answer.Body, res); err != nil {
-		return errcode.Errorf(errcode.Internal, "the answer to %s is not readable", op)
+		return errcode.Errorf(errcode.Internal, "the response to %s is not readable", op)
 	}
 	return nil
 }

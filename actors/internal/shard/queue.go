@@ -30,9 +30,9 @@ func (s *shard) proceed(ctx actor.Context, t *transferRow) {
 func (t *transferRow) whyQueued() string {
 	switch {
 	case t.restarting:
-		return "its worker has crashed and is started again soon"
+		return "the transfer's worker has crashed and restarts soon"
 	case !t.entry.Joined && t.entry.WantsSlot:
-		return "its completion group " + t.entry.CompletionGroup() + " has not confirmed it yet"
+		return "the completion group " + t.entry.CompletionGroup() + " has not confirmed the transfer yet"
 	}
 	return ""
 }

@@ -49,7 +49,7 @@ func noResult(s *transfer.State) *errcode.Error {
 	if s.Spec.Direction == request.Upload {
 		return &errcode.Error{
 			Code: errcode.NoResult, Op: "read transfer", Subject: s.Spec.ID,
-			Message: "the server has not answered: the transfer is " + s.Phase.Status(),
+			Message: "the server has not responded: the transfer is " + s.Phase.Status(),
 		}
 	}
 	return &errcode.Error{

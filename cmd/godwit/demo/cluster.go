@@ -65,7 +65,7 @@ func (p *demoRun) start(ctx context.Context) error {
 func (p *demoRun) launch(ctx context.Context, name, join string) error {
 	program, err := os.Executable()
 	if err != nil {
-		return errorf("this program does not find itself: %v", err)
+		return errorf("cannot find the godwit executable: %v", err)
 	}
 	const anyPort = "127.0.0.1:0"
 	state := url.URL{Scheme: "dir", Path: p.path("state")}
@@ -93,7 +93,7 @@ func (p *demoRun) launch(ctx context.Context, name, join string) error {
 		_ = cmd.Wait() // it ends by being killed
 		if !n.killed.Load() {
 			output := n.log.String()
-			p.fail(errorf("node %s ended by itself: %s", name, output[max(0, len(output)-2<<10):]))
+			p.fail(errorf("node %s exited unexpectedly: %s", name, output[max(0, len(output)-2<<10):]))
 		}
 	}()
 	if n.url == "" {
@@ -114,7 +114,7 @@ func (n *process) kill() {
 // waitUntilBalanced waits until the nodes report the same distribution of shards twice in a row.
 // From then on, no shard moves without a reason.
 func (p *demoRun) waitUntilBalanced(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("the nodes were not one cluster after %s", startTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, errorf("the nodes did not form a cluster within %s", startTimeout))
 	defer cancel()
 	for before, now := "", ""; now == "" || now != before; {
 		select {

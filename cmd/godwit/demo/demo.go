@@ -105,9 +105,9 @@ func (d *command) validate() error {
 	case d.transfers < 1 || d.transfers > maxTransfers:
 		return failure.Usagef("--transfers: use 1 to %d", maxTransfers)
 	case d.ui && d.nodes == 1:
-		return failure.Usagef("--ui needs --nodes 2 or more: a node must live on to show the page")
+		return failure.Usagef("--ui needs --nodes 2 or more: a surviving node must serve the page")
 	case d.size < minSize:
-		return failure.Usagef("--size: use at least %s, so that a kill can fall in the middle", option.Bytes(minSize))
+		return failure.Usagef("--size: use at least %s, so that the downloads are still running at the kill", option.Bytes(minSize))
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (d *command) run(ctx context.Context) error {
 	if d.ui && d.pace == defaultPace {
 		d.pace = pagePace
 	}
-	ctx, stop := context.WithTimeoutCause(ctx, timeout, errorf("the demo did not come to an end in time"))
+	ctx, stop := context.WithTimeoutCause(ctx, timeout, errorf("the demo did not finish in time"))
 	defer stop()
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -146,7 +146,7 @@ func (d *command) run(ctx context.Context) error {
 		return err
 	}
 	if !report.OK {
-		return errorf("not everything in the demo held")
+		return errorf("some checks of the demo failed")
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (p *demoRun) open() (err error) {
 		err = os.WriteFile(p.path("secrets.key"), randomBytes(32), 0o600)
 	}
 	if err != nil {
-		return errorf("the demo's temporary folder cannot be made: %v", err)
+		return errorf("the demo's temporary folder cannot be created: %v", err)
 	}
 	for n := 1; n <= p.transfers; n++ {
 		p.downloads = append(p.downloads, &download{servedFile: newServedFile(fmt.Sprintf("file-%d.bin", n), p.size, p.pace)})

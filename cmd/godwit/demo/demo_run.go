@@ -79,7 +79,7 @@ func (p *demoRun) execute(ctx context.Context) error {
 		if err := p.start(ctx); err != nil {
 			return err
 		}
-		p.notef("Started again: %s, on the same data folder.", p.nodeTitles())
+		p.notef("Restarted: %s, on the same data folder.", p.nodeTitles())
 	}
 	if err := p.follow(ctx, func() bool { return false }); err != nil {
 		return err
@@ -133,7 +133,7 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 			return err
 		}
 		if d := p.downloads[slices.Index(ids, t.GetId())]; d.update(t) {
-			p.notef("%s: %s goes on with it in epoch %d.", d.name, t.GetOwner().GetNode(), d.epoch)
+			p.notef("%s: %s resumes the download in epoch %d.", d.name, t.GetOwner().GetNode(), d.epoch)
 		}
 		p.display.Show(t)
 		if enough() {

@@ -48,7 +48,7 @@ func TestDemoInterrupted(t *testing.T) {
 		nodes int
 		word  string
 		pids  int
-	}{{1, "Started again", 2}, {3, "To download", 3}, {3, "goes on with it", 3}} {
+	}{{1, "Restarted", 2}, {3, "To download", 3}, {3, "resumes the download", 3}} {
 		t.Run(fmt.Sprintf("%d nodes, %s", test.nodes, test.word), func(t *testing.T) {
 			temporary := t.TempDir()
 			t.Setenv("TMPDIR", temporary)
@@ -76,7 +76,7 @@ func TestDemoNodeThatEnds(t *testing.T) {
 	}}
 	var out bytes.Buffer
 	err := testDemo(2, &out, log).run(t.Context())
-	if codeOf(err) != failure.CodeDemo || !strings.Contains(err.Error(), "node n2 ended by itself") || out.Len() > 0 {
+	if codeOf(err) != failure.CodeDemo || !strings.Contains(err.Error(), "node n2 exited unexpectedly") || out.Len() > 0 {
 		t.Errorf("error %v\n%s", err, log.String())
 	}
 	expectNothingLeft(t, temporary, log.String(), 2)
@@ -88,7 +88,7 @@ func TestDemoPage(t *testing.T) {
 	ctx, enough := context.WithCancel(t.Context())
 	defer enough()
 	var page string
-	log := &logTrigger{word: "The page stays", action: func(text string) {
+	log := &logTrigger{word: "The page is available", action: func(text string) {
 		defer enough()
 		address := regexp.MustCompile(`http://\S+/ui/`).FindString(text)
 		answer, err := http.Get(address) //nolint:noctx // it is on this machine
@@ -103,7 +103,7 @@ func TestDemoPage(t *testing.T) {
 	var out bytes.Buffer
 	demo := testDemo(3, &out, log)
 	demo.ui = true
-	if err := demo.run(ctx); err != nil || !strings.Contains(page, "<title>godwit</title>") || !strings.Contains(out.String(), "equal to the origin") {
+	if err := demo.run(ctx); err != nil || !strings.Contains(page, "<title>godwit</title>") || !strings.Contains(out.String(), "identical to their sources") {
 		t.Errorf("error %v\n%s%s%s", err, out.String(), log.String(), page)
 	}
 }

@@ -28,14 +28,14 @@ func (p *demoRun) openPage(ctx context.Context) {
 		}
 	}
 	address := p.page.url + "/ui/"
-	p.notef("Watch it at %s", address)
+	p.notef("Watch the demo at %s", address)
 	openBrowser(p.a, ctx, address)
 }
 
 // keepPage keeps the web page until the user interrupts the command.
 func (p *demoRun) keepPage(ctx context.Context) {
 	if p.ui {
-		p.notef("Everything has ended. The page stays until you press Ctrl-C.")
+		p.notef("The demo has finished. The page is available until you press Ctrl-C.")
 		<-ctx.Done()
 	}
 }

@@ -66,11 +66,11 @@ func (p *demoRun) report() outcome {
 			interrupted, maxRefetch, epochs = true, maxRefetch+connections*p.partSize(), max(2, t.Epochs)
 			r.TakeoverSeconds = max(r.TakeoverSeconds, float64(d.resumed.Sub(p.killedAt).Milliseconds())/1000)
 		}
-		expect(t.Status == "COMPLETED", "%s: it ended as %s %s", d.name, t.Status, progress.Reason(d.last))
-		expect(t.SHA256Match, "%s: its SHA-256 is not the origin's", d.name)
-		expect(t.Restarts == 0, "%s: it began again at byte 0", d.name)
-		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice, of at most %s", d.name, terminal.Bytes(t.RefetchedBytes), terminal.Bytes(maxRefetch))
-		expect(t.Epochs == epochs, "%s: it had %s", d.name, terminal.Counted(t.Epochs, "owner", "owners"))
+		expect(t.Status == "COMPLETED", "%s: the download ended as %s %s", d.name, t.Status, progress.Reason(d.last))
+		expect(t.SHA256Match, "%s: the SHA-256 differs from that of the source", d.name)
+		expect(t.Restarts == 0, "%s: the download restarted at byte 0", d.name)
+		expect(t.RefetchedBytes <= maxRefetch, "%s: %s were fetched twice; the limit is %s", d.name, terminal.Bytes(t.RefetchedBytes), terminal.Bytes(maxRefetch))
+		expect(t.Epochs == epochs, "%s: the download had %s", d.name, terminal.Counted(t.Epochs, "owner", "owners"))
 	}
 	expect(interrupted, "no transfer was interrupted by the kill")
 	expect(p.group.GetStatus() == pb.CompletionGroup_DONE, "the completion group ended as %s", p.group.GetStatus())
@@ -125,11 +125,11 @@ func (p *demoRun) write(w io.Writer, r outcome, colored bool) {
 		return
 	}
 	fmt.Fprintf(w, `%s was killed with kill -9 when %d%% of all bytes had arrived.
-Its %s went on %.1f s later, from what was safely stored:
+Its %s resumed %.1f s later, from the data already stored:
 %s of %s had to be fetched twice (%.1f%%).
-When all had ended, the group's task ran once: a signed webhook.
+When all downloads had ended, their group called a signed webhook once.
 Meanwhile a folder of %d files was synced.
 `, p.killed, p.percent, terminal.Counted(orphans, "download", "downloads"), r.TakeoverSeconds,
 		terminal.Bytes(refetched), terminal.Bytes(all), 100*float64(refetched)/float64(all), r.Sync.Files)
-	fmt.Fprintln(w, paint(terminal.Green, "All files are equal to the origin's."))
+	fmt.Fprintln(w, paint(terminal.Green, "All files are identical to their sources."))
 }

@@ -40,23 +40,23 @@ func finishedDemo(t *testing.T) *demoRun {
 func TestDemoPromises(t *testing.T) {
 	for want, change := range map[string]func(p *demoRun, killed, other *download){
 		"": func(*demoRun, *download, *download) {},
-		"the sync ended as COMPLETED with 99 of 100 files":             func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
-		"file-1.bin: it ended as FAILED":                               func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
-		"file-1.bin: it began again at byte 0":                         func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
-		"file-1.bin: 19.0 MiB were fetched twice, of at most 18.0 MiB": func(_ *demoRun, d, _ *download) { d.sent.Add(17 * mebibyte) },
-		"file-1.bin: it had 1 owner":                                   func(_ *demoRun, d, _ *download) { d.owners = d.owners[:1] },
-		"no transfer was interrupted":                                  func(_ *demoRun, d, _ *download) { d.orphaned = false },
-		"file-2.bin: 3.0 MiB were fetched twice, of at most 2.0 MiB":   func(_ *demoRun, _, d *download) { d.sent.Add(3 * mebibyte) },
-		"file-2.bin: it had 2 owners":                                  func(_ *demoRun, _, d *download) { d.owners = []string{"n2", "n3"} },
-		"the group's task ran 0 times":                                 func(p *demoRun, _, _ *download) { p.server.runs.Clear() },
-		"the group's task ran 2 times":                                 func(p *demoRun, _, _ *download) { p.server.runs.Store("t2", true) },
-		"the completion group ended as FAILED":                         func(p *demoRun, _, _ *download) { p.group.Status = pb.CompletionGroup_FAILED },
+		"the sync ended as COMPLETED with 99 of 100 files":               func(p *demoRun, _, _ *download) { p.synced.EqualFiles-- },
+		"file-1.bin: the download ended as FAILED":                       func(_ *demoRun, d, _ *download) { d.last.Status = pb.Transfer_FAILED },
+		"file-1.bin: the download restarted at byte 0":                   func(_ *demoRun, d, _ *download) { d.last.Progress = &pb.Progress{Restarts: 1} },
+		"file-1.bin: 19.0 MiB were fetched twice; the limit is 18.0 MiB": func(_ *demoRun, d, _ *download) { d.sent.Add(17 * mebibyte) },
+		"file-1.bin: the download had 1 owner":                           func(_ *demoRun, d, _ *download) { d.owners = d.owners[:1] },
+		"no transfer was interrupted":                                    func(_ *demoRun, d, _ *download) { d.orphaned = false },
+		"file-2.bin: 3.0 MiB were fetched twice; the limit is 2.0 MiB":   func(_ *demoRun, _, d *download) { d.sent.Add(3 * mebibyte) },
+		"file-2.bin: the download had 2 owners":                          func(_ *demoRun, _, d *download) { d.owners = []string{"n2", "n3"} },
+		"the group's task ran 0 times":                                   func(p *demoRun, _, _ *download) { p.server.runs.Clear() },
+		"the group's task ran 2 times":                                   func(p *demoRun, _, _ *download) { p.server.runs.Store("t2", true) },
+		"the completion group ended as FAILED":                           func(p *demoRun, _, _ *download) { p.group.Status = pb.CompletionGroup_FAILED },
 	} {
 		p := finishedDemo(t)
 		change(p, p.downloads[0], p.downloads[1])
 		// There are no files, so each completed download also has a wrong checksum.
 		r := p.report()
-		problems := slices.DeleteFunc(r.Problems, func(s string) bool { return strings.HasSuffix(s, "its SHA-256 is not the origin's") })
+		problems := slices.DeleteFunc(r.Problems, func(s string) bool { return strings.HasSuffix(s, "the SHA-256 differs from that of the source") })
 		if want == "" && len(problems) > 0 || !strings.Contains(strings.Join(problems, "\n"), want) || r.OK {
 			t.Errorf("want %q, got %q", want, problems)
 		}
@@ -71,7 +71,7 @@ func TestDemoReport(t *testing.T) {
 	}
 	var failed, text bytes.Buffer
 	p.write(&failed, r, true)
-	if !strings.Contains(failed.String(), terminal.Red("Wrong: file-1.bin: its SHA-256 is not the origin's")) || strings.Contains(failed.String(), "went on") {
+	if !strings.Contains(failed.String(), terminal.Red("Wrong: file-1.bin: the SHA-256 differs from that of the source")) || strings.Contains(failed.String(), "resumed") {
 		t.Errorf("got %s", failed.String())
 	}
 	r.OK, r.Problems = true, nil
@@ -90,11 +90,11 @@ file-1.bin  completed  64.0 MiB  equal    n1, then n3  2       2.0 MiB
 file-2.bin  completed  64.0 MiB  equal    n2           1       0 B
 
 n1 was killed with kill -9 when 43% of all bytes had arrived.
-Its 1 download went on 1.2 s later, from what was safely stored:
+Its 1 download resumed 1.2 s later, from the data already stored:
 2.0 MiB of 128.0 MiB had to be fetched twice (1.6%).
-When all had ended, the group's task ran once: a signed webhook.
+When all downloads had ended, their group called a signed webhook once.
 Meanwhile a folder of 100 files was synced.
-All files are equal to the origin's.
+All files are identical to their sources.
 `
 	if text.String() != want {
 		t.Errorf("got %s", text.String())

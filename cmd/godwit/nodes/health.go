@@ -73,7 +73,7 @@ func health(ctx context.Context, a *cli.App, s *session.Session, timeout time.Du
 			rows[i].Code, rows[i].Reason = h.Err.Code, h.Err.Message
 		}
 		if errors.Is(bounded.Err(), context.DeadlineExceeded) && rows[i].Code == client.CodeUnreachable {
-			rows[i].Reason = "it did not answer within " + timeout.String()
+			rows[i].Reason = "the server did not respond within " + timeout.String()
 		}
 	}
 	if err := printHealth(a, rows); err != nil {

@@ -120,7 +120,7 @@ certificate.`,
 			if err != nil {
 				return certsError(err)
 			}
-			return printBundles(a, []certs.Bundle{made}, []string{"What uses it:", clientCommand(made)})
+			return printBundles(a, []certs.Bundle{made}, []string{"To use the certificate:", clientCommand(made)})
 		},
 	}
 	a.AddOutput(cmd)
@@ -130,7 +130,7 @@ certificate.`,
 // serveCommands returns the commands that start the nodes. If each node has a host of its own,
 // they join each other.
 func serveCommands(all []certs.Bundle) []string {
-	lines := []string{"Put each folder on its node, where only the user that godwit runs as can read it; say where the state is with --state-store:"}
+	lines := []string{"Copy each folder to its node, readable only by the user that runs godwit. Then start the nodes, adding --state-store:"}
 	var seeds []string
 	for _, m := range all {
 		if seed := net.JoinHostPort(m.Hosts[0], gossipPort); !slices.Contains(seeds, seed) {

@@ -92,7 +92,7 @@ data at their destinations.`,
 			if err != nil {
 				return stateError(err)
 			}
-			return printSummary(a, summary, args[0], "put back")
+			return printSummary(a, summary, args[0], "restored")
 		},
 	}
 	cmd.Flags().BoolVar(&replace, "replace", false, "delete the existing records first; refused while a node uses the store")
@@ -156,7 +156,7 @@ func openSeekable(a *cli.App, path string) (io.ReadSeeker, func(), error) {
 	}
 	f, err := os.CreateTemp("", "godwit-import-*")
 	if err != nil {
-		return nil, nil, &failure.Error{Code: failure.CodeUnwritable, Message: fmt.Sprintf("standard input cannot be kept: %s", failure.Reason(err)), Err: err}
+		return nil, nil, &failure.Error{Code: failure.CodeUnwritable, Message: fmt.Sprintf("standard input cannot be saved to a temporary file: %s", failure.Reason(err)), Err: err}
 	}
 	done := func() {
 		_ = f.Close()

@@ -46,6 +46,6 @@ func writeSummary(w io.Writer, s *pb.Summary) {
 		fmt.Fprintf(w, "  %-20s %d\n", terminal.Printable(code), codes[code])
 	}
 	if s.GetIncomplete() {
-		fmt.Fprintln(w, "\nSome transfers are not counted: their node does not answer, or they are being handed over.")
+		fmt.Fprintln(w, "\nSome transfers are not counted: their node does not respond, or they are being handed over.")
 	}
 }

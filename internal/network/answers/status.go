@@ -39,7 +39,7 @@ const maxRetryAfter = time.Hour
 func Refusal(status int, h http.Header, now time.Time) *errcode.Error {
 	e := &errcode.Error{Code: errcode.Status, Status: status, Message: StatusText(status)}
 	if status == http.StatusAccepted {
-		e.Message = "the server answered 202 Accepted: it is still preparing the content"
+		e.Message = "the server responded with 202 Accepted: it is still preparing the content"
 	}
 	if what := digest.Unsupported(h.Values("Www-Authenticate")); status == http.StatusUnauthorized && what != "" {
 		e.Message += ": it requires authentication with " + what + ", which godwit does not support"
@@ -52,7 +52,7 @@ func Refusal(status int, h http.Header, now time.Time) *errcode.Error {
 
 // StatusText describes the status of a response.
 func StatusText(status int) string {
-	return strings.TrimSpace(fmt.Sprintf("the server answered %d %s", status, http.StatusText(status)))
+	return strings.TrimSpace(fmt.Sprintf("the server responded with %d %s", status, http.StatusText(status)))
 }
 
 // Number parses a non-negative decimal number without a sign. It rejects the maximum int64, so that

@@ -45,7 +45,7 @@ func (c *Client) targetOf(d *upload.Upload, session string) (*target, *upload.Fa
 	at, err := url.Parse(d.URL)
 	partial, err2 := url.Parse(cmp.Or(session, d.URL))
 	if err != nil || err2 != nil || c.transports[partial.Scheme] == nil {
-		return nil, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is no ftp:// or ftps:// URL")}
+		return nil, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is not an ftp:// or ftps:// URL")}
 	}
 	to := c.accountFor(backend.Request{URL: partial.String(), Home: d.URL, Headers: d.Headers, Network: d.Network}, partial)
 	return &target{client: c, upload: d, url: at, account: to, path: pathOf(at), partial: pathOf(partial)}, nil

@@ -142,7 +142,7 @@ func (c *Client) readTree(ctx context.Context, at backend.Location, dir locator.
 			return e
 		}
 		if page == nil {
-			return notHub("the response is no listing")
+			return notHub("the response is not a listing")
 		}
 		for i := range page {
 			if info, e := page[i].info(prefix); e != nil || !each(info) {

@@ -87,7 +87,7 @@ func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, 
 
 func readError(err error) *errcode.Error {
 	if storage.KindOf(err) == storage.ErrNotFound {
-		return errcode.Errorf(errcode.SourceMissing, "the source does not exist")
+		return backend.MissingSource(err)
 	}
 	return backend.StoreError(err)
 }

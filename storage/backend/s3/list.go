@@ -80,7 +80,7 @@ func listError(err error) error {
 	case ok && errors.Is(e.Err, s3.ErrBadListing):
 		return errcode.Errorf(errcode.ListFailed, "%v", e.Err)
 	case storage.KindOf(err) == storage.ErrNotFound:
-		return errcode.Errorf(errcode.SourceMissing, "there is no such bucket")
+		return errcode.Errorf(errcode.SourceMissing, "the bucket does not exist")
 	}
 	return backend.StoreError(err)
 }

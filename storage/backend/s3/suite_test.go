@@ -3,6 +3,7 @@ package s3_test
 import (
 	"crypto/rand"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ import (
 	s3backend "godwit/storage/backend/s3"
 	"godwit/storage/s3"
 	"godwit/storage/s3/s3test"
+	"godwit/transfer/errcode"
 )
 
 // bucketFiles reaches the objects below bucket/root/ with a client of its own.
@@ -116,5 +118,17 @@ func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 	defer mu.Unlock()
 	if want := []string{"bytes=0-2", "bytes=4-6"}; !slices.Equal(ranges, want) {
 		t.Errorf("got ranges %q, want %q", ranges, want)
+	}
+}
+
+func TestMissingBucketDiffersFromMissingKey(t *testing.T) {
+	server := s3test.NewFake(t)
+	p := placeAt(t, server.Endpoint)
+	for code, want := range map[string]string{"NoSuchBucket": "the bucket does not exist", "NoSuchKey": "the source does not exist"} {
+		server.SetFaults(func(s3test.Call) s3test.Fault { return s3test.Fault{Status: http.StatusNotFound, Code: code} })
+		_, err := p.Backend.Open(t.Context(), backend.Location{URL: p.Root.URL + "f"}.Request())
+		if e := backend.AsError(err); e.Code != errcode.SourceMissing || e.Message != want {
+			t.Errorf("%s: got %v, want %q", code, e, want)
+		}
 	}
 }

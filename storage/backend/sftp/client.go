@@ -88,7 +88,7 @@ func (c *Client) Stat(ctx context.Context, at backend.Location) (backend.Info, e
 func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Response, error) {
 	u, err := url.Parse(req.URL)
 	if err != nil || !locator.SchemeNamed(u.Scheme).SSH {
-		return nil, errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
+		return nil, errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
 	soon, cancel := context.WithTimeout(ctx, cmp.Or(req.Network.FirstByteTimeout, openTimeout))
 	defer cancel()

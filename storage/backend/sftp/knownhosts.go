@@ -102,7 +102,7 @@ func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) e
 		return errcode.Errorf(errcode.HostKey, "the server's host certificate is not valid: %.300s", strings.TrimPrefix(invalid.Error(), "ssh: "))
 	case len(k.keys) > 0:
 		return errcode.Errorf(errcode.HostKey,
-			"the server's host key %s is not the one in %s, line %d: it was replaced, or somebody else answers. If its operator confirms the new one, remove that line",
+			"the server's host key %s is not the one in %s, line %d: the key was replaced, or another machine is impersonating the server. If the server's operator confirms the new key, remove that line",
 			fingerprint, k.keys[0].Filename, k.keys[0].Line)
 	case certified:
 		problem += ", and its certificate is from another CA than the @cert-authority"

@@ -33,7 +33,7 @@ const (
 func (c *Client) List(ctx context.Context, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	u, err := url.Parse(at.URL)
 	if err != nil {
-		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL"))
+		return walk.Fail(errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL"))
 	}
 	to := c.accountFor(at.Request(), u)
 	return func(yield func(backend.Info, error) bool) {
@@ -239,7 +239,7 @@ func (r *dirReader) complete(ctx context.Context, dir string, entry *dirEntry) e
 func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL)
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(at.Network.FirstByteTimeout, openTimeout))
 	defer cancel()
@@ -273,7 +273,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 func (c *Client) RemoveFolder(ctx context.Context, at backend.Location) error {
 	u, err := url.Parse(at.URL)
 	if err != nil {
-		return errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")
+		return errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(at.Network.FirstByteTimeout, openTimeout))
 	defer cancel()

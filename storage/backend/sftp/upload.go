@@ -42,7 +42,7 @@ func (c *Client) targetOf(d *upload.Upload, session string) (target, *upload.Fai
 	at, err := url.Parse(d.URL)
 	growing, err2 := url.Parse(session)
 	if err != nil || err2 != nil {
-		return target{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is no sftp:// URL")}
+		return target{}, &upload.Failure{Err: errcode.Errorf(errcode.URLInvalid, "this is not an sftp:// URL")}
 	}
 	to := c.accountFor(backend.Request{URL: session, Home: d.URL, Headers: d.Headers, Network: d.Network}, growing)
 	return target{host: growing.Host, account: to, path: pathOf(at), partial: pathOf(growing)}, nil

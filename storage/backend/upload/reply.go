@@ -51,7 +51,7 @@ func (r *Reply) whole() (*Reply, *Failure) {
 	if !r.Accepted() || r.Left == 0 || Complete(r.Header) {
 		return r, nil
 	}
-	return nil, r.Failed(errcode.UploadIncomplete, "the server answered %d when %d bytes were still to be sent", r.Status, r.Left)
+	return nil, r.Failed(errcode.UploadIncomplete, "the server responded with %d when %d bytes were still to be sent", r.Status, r.Left)
 }
 
 // Answer returns the part of a reply that users see.
@@ -79,7 +79,7 @@ func (r *Reply) Failed(code errcode.Code, format string, args ...any) *Failure {
 
 // Forgotten returns the failure for a response that reports that the upload does not exist.
 func (r *Reply) Forgotten() *Failure {
-	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it answered %d", r.Status)
+	f := r.Failed(errcode.SessionLost, "the server no longer knows the upload: it responded with %d", r.Status)
 	f.Lost = true
 	return f
 }

@@ -149,7 +149,8 @@ type ResponseError struct {
 
 // Is reports whether the error has a cause of package storage.
 func (e *ResponseError) Is(target error) bool {
-	return target == storage.ErrNotPermitted && e.Code == CodeAccessDenied
+	return target == storage.ErrNotPermitted && e.Code == CodeAccessDenied ||
+		target == storage.ErrNoBucket && e.Code == CodeNoBucket
 }
 
 func (e *ResponseError) Error() string {

@@ -48,7 +48,7 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodOptions, URL: d.URL, Header: ietfHeader()})
 	switch {
 	case f != nil && answeredOtherwise(f.Err.Code):
-		return options{refused: "OPTIONS was answered with something else than what it asks for"}, nil
+		return options{refused: "the response to OPTIONS was invalid"}, nil
 	case f != nil:
 		return options{}, f
 	case r.OK():
@@ -57,7 +57,7 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 		// The server may support a resumable protocol once it is available again.
 		return options{}, r.Refused()
 	}
-	return options{refused: fmt.Sprintf("OPTIONS answered %d", r.Status)}, nil
+	return options{refused: fmt.Sprintf("the server responded to OPTIONS with %d", r.Status)}, nil
 }
 
 // answeredOtherwise reports whether code stands for an unusable response. Few servers are built to

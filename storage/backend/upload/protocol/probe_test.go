@@ -44,12 +44,12 @@ func TestProbe(t *testing.T) {
 		},
 		"ietf, malformed": {"PUT", 200, http.Header{"Upload-Limit": {"min-size"}}, remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
 		"nothing":         {"PUT", 200, nil, remote.ProtocolPut, "OPTIONS offers no protocol that resumes" + one, 1},
-		"405":             {"PUT", 405, tus, remote.ProtocolPut, "OPTIONS answered 405" + one, 1},
-		"500":             {"PUT", 500, nil, remote.ProtocolPut, "OPTIONS answered 500" + one, 1},
+		"405":             {"PUT", 405, tus, remote.ProtocolPut, "the server responded to OPTIONS with 405" + one, 1},
+		"500":             {"PUT", 500, nil, remote.ProtocolPut, "the server responded to OPTIONS with 500" + one, 1},
 		"another origin": {
 			"PUT", 307,
 			http.Header{"Location": {"http://example.org/"}},
-			remote.ProtocolPut, "OPTIONS was answered with something else than what it asks for" + one, 1,
+			remote.ProtocolPut, "the response to OPTIONS was invalid" + one, 1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

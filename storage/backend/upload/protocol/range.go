@@ -101,7 +101,7 @@ func (ranged) refused(r *upload.Reply) *upload.Failure {
 		if _, told := received(r); told || r.Left == 0 {
 			return nil
 		}
-		return r.Failed(errcode.UploadProtocol, "the server answered 308 before it had the chunk, and not how much it has")
+		return r.Failed(errcode.UploadProtocol, "the server responded with 308 before it had the chunk, and did not report how much it has")
 	case http.StatusBadRequest, http.StatusNotImplemented, http.StatusRequestedRangeNotSatisfiable:
 		return r.Failed(errcode.UploadProtocol, "the server does not accept a PUT with Content-Range: %s", answers.StatusText(r.Status))
 	}

@@ -167,7 +167,7 @@ func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, 
 			}
 			seen = true
 		case f == nil && !answers.Temporary(head.Status) && seen:
-			return nil, head.Failed(errcode.UploadIncomplete, "the server did not put the parts together: it answered %d", head.Status)
+			return nil, head.Failed(errcode.UploadIncomplete, "the server did not concatenate the parts: it responded with %d", head.Status)
 		case f == nil && !answers.Temporary(head.Status):
 			return answer, nil // it was made, and is not shown, or lies elsewhere by now
 		}
@@ -210,7 +210,7 @@ func (j *joining) pause(ctx context.Context, pause time.Duration, until time.Tim
 	if ctx.Err() == nil && time.Now().Before(until) {
 		return nil
 	}
-	e := errcode.Errorf(errcode.Timeout, "the server did not put the parts together in time; raise --first-byte-timeout")
+	e := errcode.Errorf(errcode.Timeout, "the server did not concatenate the parts in time; raise --first-byte-timeout")
 	e.Op = "send"
 	return &upload.Failure{Err: e, Unknown: true}
 }
