@@ -9,8 +9,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Prometheus has not reached {{ $labels.instance }} for a minute. Others go on with its transfers; fewer slots are left."
+          summary: "{{ $labels.instance }} does not respond"
+          description: "Prometheus has not reached {{ $labels.instance }} for a minute. Other nodes resume its transfers, with fewer slots in total."
           runbook: docs/alerts.md#godwitnodedown
 
       - alert: GodwitMemberLost
@@ -19,7 +19,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} members are {{ $labels.state }}"
-          description: "A node sees members that do not answer, for longer than a restart takes."
+          description: "A node sees members that have not responded for longer than a restart takes."
           runbook: docs/alerts.md#godwitmemberlost
 
       - alert: GodwitMembersDisagree
@@ -39,7 +39,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Writes to the state store fail"
-          description: "More than one write in a hundred fails or ends without an answer. Without the store a node suspends its transfers after 5 s."
+          description: "More than one write in a hundred fails or ends without a response. Without the store a node suspends its transfers after 5 s."
           runbook: docs/alerts.md#godwitstatewritesfail
 
       - alert: GodwitDiskFills
