@@ -22,6 +22,11 @@ var ftpUp = subject{
 		if f.Variant%ftpCuts == ftpConfirmedCut && (f.SizeLie != truthful || f.Refuse == "SIZE") {
 			f.Variant-- // only the true size reveals such a cut
 		}
+		// Connections are shared, so REST may be refused on behalf of the previous case. Only reading
+		// the file reveals that APPE has then written at another offset than the reported size.
+		if f.Refuse == "RETR" && (f.SizeLie == smaller || f.SizeLie == larger) {
+			f.SizeLie = truthful
+		}
 		return f
 	},
 	mustComplete: func(f *faults) bool {

@@ -305,6 +305,10 @@ func (w *writer) check(a *attempt) error {
 	}
 	// Some servers resume by replacing the file with one that has zeros before the offset.
 	read, err := a.readBack(w.partial, 0, min(w.from, blockSize))
+	if err == nil && read != differs && w.appends {
+		// APPE writes at the real end of the file, which differs from w.from if SIZE is wrong.
+		read, err = a.readBack(w.partial, max(w.from-comparedSize, 0), min(w.from+blockSize, size))
+	}
 	if err == nil && read == differs {
 		return w.damaged("the resumed file on the server differs from the source")
 	}

@@ -358,7 +358,8 @@ const (
 	differs
 )
 
-// readBack compares the range [from, to) of a file with the source.
+// readBack compares the range [from, to) of a file with the source. If the range reaches the end of
+// the source, the file must end there too.
 func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 	if from == to {
 		return equal, nil
@@ -377,6 +378,11 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 		return unreadable, err
 	}
 	result, err := a.compare(data, source, to-from)
+	if result == equal && to == a.upload.Size {
+		if extra, _ := io.ReadFull(data, make([]byte, 1)); extra > 0 {
+			result = differs
+		}
+	}
 	a.allow(confirmTimeout)
 	_, _ = a.finish(data) // the transfer may have been given up, and a lost connection fails the next command
 	return result, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net/url"
 	"os"
@@ -114,6 +115,26 @@ func TestUploadResumes(t *testing.T) {
 				t.Errorf("%d of %d bytes were sent", s.Stored.Load(), u.Size)
 			}
 		})
+	}
+}
+
+// If SIZE is one byte short, APPE repeats a byte, and the final size looks right.
+func TestUploadDetectsAppendAtWrongOffset(t *testing.T) {
+	const size = 200 << 10
+	for _, stored := range []int{size / 2, size} {
+		s := newSite(t)
+		s.content = s.content[:size]
+		s.Refuse = func(command, name string) string {
+			if info, err := os.Stat(s.file(name)); command == "SIZE" && err == nil {
+				return fmt.Sprint("213 ", info.Size()-1)
+			}
+			return refusing("502 unknown", "REST")(command, name)
+		}
+		u := s.sending("ftp://"+s.Addr, "up")
+		s.begin(t, u, s.content[:stored])
+		if code := s.finish(t, u); code != errcode.SessionLost {
+			t.Errorf("after %d stored bytes: got %q, want %q", stored, code, errcode.SessionLost)
+		}
 	}
 }
 
