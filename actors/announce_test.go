@@ -47,7 +47,8 @@ func noticeText(d webhook.Delivery) string {
 	return event.Data
 }
 
-// TestTransferNotifications checks the notifications of each end, and of the wait for attention.
+// TestTransferNotifications checks the notifications that are sent when a transfer ends, for each
+// outcome, and when a transfer needs attention.
 func TestTransferNotifications(t *testing.T) {
 	inThreeNodes(t, 1, func(c *testCluster, r *receiver) {
 		status := 403

@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// answer receives the first message that is sent to it. An actor would cost more than most
-// requests, and the library's futures have a race in their timeouts.
+// answer is an [actor.Process] that receives the response to one request: the first message that is
+// sent to it. It is used because spawning an actor would cost more than most requests do, and the
+// futures of the actor library have a race in their timeouts.
 type answer chan any
 
 // SendUserMessage implements [actor.Process].

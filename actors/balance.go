@@ -21,9 +21,11 @@ type balancer struct {
 }
 
 const (
-	// giveTimeout is how long the check that a shard can move stays valid.
+	// giveTimeout limits the time from checking that a shard can move to giving it to another node.
+	// After that time, the check is outdated.
 	giveTimeout = time.Second
-	// maxStoreLag is how long a read of the owners may take on a node that gives or receives work.
+	// maxStoreLag is the longest that reading the record of shard owners may take. A node whose
+	// reads are slower neither gives work to other nodes nor receives any.
 	maxStoreLag = 600 * time.Millisecond
 )
 
@@ -48,7 +50,8 @@ func (bl *balancer) storeLags() bool {
 	return bl.owners.Lags(maxStoreLag) || time.Since(bl.guard.LastLate()) < maxStoreLag || bl.cfg.Congested != nil && bl.cfg.Congested()
 }
 
-// giveShards starts to move the shards that can move without harm, and returns the others.
+// giveShards starts to hand shards over to other nodes. It returns the shards that cannot move
+// safely.
 func (bl *balancer) giveShards(ctx context.Context, gifts []admission.Gift) (refused []int) {
 	deadline := time.Now().Add(giveTimeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)

@@ -49,8 +49,8 @@ func (g gossip) Loads() map[string]placement.Load {
 	return maps.Clone(g.cluster.loads)
 }
 
-// inBalanced runs a test whose downloads take a minute. Those with "once" in their ids cannot
-// resume. The node named old reports no load.
+// inBalanced runs a test whose downloads take a minute. Downloads with "once" in their ids cannot
+// resume. The argument old names a node that does not report its load.
 func inBalanced(t *testing.T, slots int, old string, test func(c *balanced)) {
 	t.Helper()
 	inCluster(t, 8, 0, func(tc *testCluster) {

@@ -18,7 +18,8 @@ const bodyPlace = "file:///bodies/query"
 
 func withBody(s *request.Spec) { s.Method, s.BodySource = http.MethodPost, bodyPlace }
 
-// sends makes the source read each request body, and refuse the first requests.
+// sends makes the source append each request body to bodies. The argument refused is the number of
+// initial requests that fail with status 503.
 func (b *bubble) sends(bodies *[]string, refused int) {
 	b.source.Script = func(n int, r backend.Request) actorstest.Answer {
 		body, err := r.OpenBody()

@@ -48,7 +48,7 @@ type bubble struct {
 	lives int
 }
 
-// inBubble runs a test in virtual time, with a source of some parts.
+// inBubble runs a test in virtual time. The size of the source's content is parts times partSize.
 func inBubble(t *testing.T, parts int, test func(b *bubble)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -34,8 +34,8 @@ type testCluster struct {
 	cut hook[func(from, to string) bool]
 	// refused breaks the connection before a message is sent.
 	refused hook[func(to, kind string) bool]
-	// arrives is called for every message before it is served. If silent returns true, the response
-	// is lost.
+	// arrives is called for every message before the message is served. silent reports whether the
+	// response to a message is dropped.
 	arrives hook[func(to, kind string)]
 	silent  hook[func(kind string) bool]
 	// calls counts the messages of each kind.
@@ -166,15 +166,15 @@ func (c *testCluster) announceTopologyExceptTo(blind string) {
 	}
 }
 
-// kill stops a node as kill -9 does. With proof, the other nodes find its port closed; otherwise it
-// is only unreachable.
+// kill stops a node as kill -9 does. If proof is set, the other nodes find its port closed, which
+// proves that the process has ended. Otherwise the node is only unreachable.
 func (c *testCluster) kill(name string, proof bool) {
 	c.Helper()
 	c.crashUnnoticed(name, proof)
 	c.announceTopology()
 }
 
-// crashUnnoticed is kill without a new topology for the others.
+// crashUnnoticed is like kill, but does not announce the new topology to the other nodes.
 func (c *testCluster) crashUnnoticed(name string, proof bool) {
 	c.Helper()
 	c.mu.Lock()

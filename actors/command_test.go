@@ -175,8 +175,8 @@ func TestCancelRemoves(t *testing.T) {
 	}
 }
 
-// TestEndIsRecordedFirst makes the store fail before the cancellation is written: the end is not
-// shown, since it would be lost in a crash.
+// TestEndIsRecordedFirst makes the store fail before a cancellation is written. The transfer must
+// not be shown as canceled, because a crash would undo the cancellation.
 func TestEndIsRecordedFirst(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		var away atomic.Bool

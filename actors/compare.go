@@ -37,9 +37,10 @@ type Comparison struct {
 	response remote.Response
 }
 
-// Compare gathers the inputs of [current.Compare] for the destination of a download, without
-// creating the download. The declared checksums are added to the policy. An unreadable destination
-// is not current; only errors of the source are returned.
+// Compare uses [current.Compare] to check whether the destination of a download already holds the
+// source's content. It does not create the download. The checksums that spec declares are added to
+// policy. An unreadable destination counts as outdated, not as an error; errors of the source are
+// returned.
 func (s *System) Compare(ctx context.Context, spec request.Spec, remembered *current.Remembered, policy current.Policy) (Comparison, error) {
 	if e := s.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return Comparison{}, e
@@ -124,8 +125,8 @@ func (cp *comparer) readChecksums(ctx context.Context, spec *request.Spec, etag 
 	return sums
 }
 
-// askSources queries the source and its mirrors and describes the first that responds. A returned
-// error is the source's error.
+// askSources queries the source and its mirrors, and describes the first of them that responds. If
+// none does, it returns the error of the source, not of a mirror.
 func (cp *comparer) askSources(ctx context.Context, spec *request.Spec, suffices func(*current.Source) bool) (Comparison, error) {
 	var first error
 	for _, url := range slices.Concat([]string{spec.Source}, spec.Mirrors) {
@@ -164,8 +165,8 @@ func (cp *comparer) askSource(ctx context.Context, spec *request.Spec, url strin
 	return c, err
 }
 
-// tellsSize reports whether a response to HEAD has the size, or an entity tag in its place. Some
-// servers report the size of the response, 0.
+// tellsSize reports whether a response to HEAD has a positive size, or no size but an entity tag. A
+// size of 0 is not trusted, because some servers report the length of the empty HEAD response.
 func tellsSize(source *current.Source) bool {
 	return source.Size > 0 || source.Size < 0 && source.Validator.ETag != ""
 }

@@ -16,9 +16,9 @@ import (
 	"godwit/transfer/completion"
 )
 
-// TestCompletionJoinsTogether joins many transfers concurrently while writes are slow. It then
-// kills the group's node, and the next owners while they read the members. A few writes record all
-// accepted members.
+// TestCompletionJoinsTogether adds many transfers to a completion group concurrently while writes
+// are slow. It then kills the group's node, and kills each next owner while that owner reads the
+// members. All accepted members must be recorded, with only a few writes.
 func TestCompletionJoinsTogether(t *testing.T) {
 	const members = 2500
 	inCluster(t, 1, 0, func(c *testCluster) {

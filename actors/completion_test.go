@@ -353,8 +353,8 @@ func TestCompletionWaitsForPaused(t *testing.T) {
 }
 
 // TestCompletionKilledAtEachPoint kills the node at each step between the last member's end and the
-// delivery of the task. There is one decision with one id, which is never made before the group is
-// enabled and is never lost.
+// delivery of the task. The group must decide exactly once, with a single id, and only after it is
+// enabled. The decision must never be lost.
 func TestCompletionKilledAtEachPoint(t *testing.T) {
 	for _, point := range sets.Points() {
 		t.Run(point, func(t *testing.T) {

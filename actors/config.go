@@ -58,14 +58,16 @@ type Config struct {
 	Access Access
 	// Namespaces has the settings of namespaces; nil if there is only the default namespace.
 	Namespaces namespace.Directory
-	// Scopes replaces Access and Backends for the work of each namespace; nil if all namespaces use
-	// the same.
+	// Scopes provides separate access rules and backends for each namespace, overriding Access and
+	// Backends. It is nil if all namespaces share Access and Backends.
 	Scopes Scopes
-	// Callers replaces Backends with the backends of individual commands; nil on a service.
+	// Callers provides separate backends for each command-line invocation that shares this node,
+	// overriding Backends. It is nil if the node is a service.
 	Callers places.Callers
 	// guard is set by Start.
 	guard places.Guard
-	// Resolver asks the resolvers of transfers; it may be nil.
+	// Resolver calls the external resolver of a paused transfer, which may supply a new URL. It may
+	// be nil.
 	Resolver job.Resolver
 	Meter    Meter
 	Logger   *slog.Logger
@@ -99,10 +101,11 @@ type Config struct {
 	OnSelfChanged func(ownership.Self)
 	// Addresses of the node, as others reach them.
 	APIAddr, RemoteAddr, GossipAddr string
-	// HandoverGrace is how long a transfer that moves to another node may take to finish its
-	// running parts; 0 by default. Unfinished parts are fetched again. RebalanceGrace applies
-	// instead if the old node keeps running. Its default of 6 s is below RouteTimeout, the time
-	// that requests wait.
+	// HandoverGrace is how long a transfer that moves to another node may take to finish the parts
+	// in flight; 0 by default. Unfinished parts are fetched again.
+	//
+	// RebalanceGrace applies instead if the old node keeps running. It defaults to 6 s, which is
+	// less than the time that requests wait for a moving transfer (RouteTimeout).
 	HandoverGrace, RebalanceGrace time.Duration
 	// RouteTimeout is how long a request waits for a transfer that is moving, 10 s by default;
 	// CallTimeout is the timeout of one call to another node, 3 s by default.
@@ -123,11 +126,12 @@ type Config struct {
 	Retention time.Duration
 	// ResultKey is a secret with which the nodes recognise the results of their transfers.
 	ResultKey []byte
-	// Brief is for a node that runs only for minutes and deletes expired records at its start.
-	// Other nodes keep expired records for some hours, because the clock may be wrong.
+	// Brief is set for a node that runs only for minutes. Such a node deletes records that are
+	// already expired at its start without delay. Other nodes keep those records for some hours,
+	// because the clock may be wrong.
 	Brief bool
-	// OnDemand is for a node that runs for single commands: transfers of an earlier process are
-	// paused until a command resumes them.
+	// OnDemand is set for a node that runs only for the duration of command-line invocations. Such
+	// a node pauses the transfers of an earlier process until a command resumes them.
 	OnDemand bool
 	// Crashed is the last incarnation of an OnDemand node that is known to have crashed, "" for
 	// none.
@@ -139,10 +143,12 @@ type Config struct {
 	Random func() float64
 }
 
-// remoteCheckpoint is the shortest time between two records of progress in a remote state store.
+// remoteCheckpoint is the minimum interval between two writes of a transfer's progress to a remote
+// state store.
 const remoteCheckpoint = 10 * time.Second
 
-// checkpoint returns the shortest time between two records of progress that the state store allows.
+// checkpoint returns the minimum interval between two writes of a transfer's progress to the state
+// store.
 func (c *Config) checkpoint() time.Duration {
 	if c.RemoteRecords {
 		return remoteCheckpoint

@@ -14,8 +14,9 @@ import (
 )
 
 // TestCoordinatorsThatDoNotAnswer runs two nodes that see each other but cannot exchange requests,
-// as when one has a version that leases no connections. Transfers from hosts that the other node
-// coordinates still run, even from more hosts than a node has slots.
+// as if one of them ran a version without connection leases. Transfers must still run if the other
+// node coordinates the connections to their host, even if there are more such hosts than a node has
+// slots.
 func TestCoordinatorsThatDoNotAnswer(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.config = func(cfg *actors.Config) { cfg.Slots = 2 }

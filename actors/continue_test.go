@@ -17,8 +17,8 @@ import (
 func TestContinueWithOneResponse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer actorstest.Answer
-		// stored is the share of the content that the file has, in halves; damaged is the offset of a wrong
-		// byte, counted from the end of the file.
+		// stored is how many halves of the content the file already holds. damaged is the offset of
+		// a wrong byte, counted from the end of the file.
 		stored, damaged int
 	}{
 		"half":                    {answer: actorstest.Answer{NoRanges: true}, stored: 1},

@@ -27,7 +27,8 @@ func TestCrashWhileLoading(t *testing.T) {
 	})
 }
 
-// TestCallsEndWithTheNode: a call to an actor that has crashed ends with the node at the latest.
+// TestCallsEndWithTheNode checks that a call to a crashed actor returns no later than when the node
+// stops.
 func TestCallsEndWithTheNode(t *testing.T) {
 	inBubble(t, 4, func(b *bubble) {
 		b.config = func(c *actors.Config) { c.Ended = &actors.Ended{} }

@@ -107,9 +107,9 @@ func (cr *creator) Spool(ctx context.Context, r io.Reader) (url string, size int
 	return cr.spool.Keep(ctx, r)
 }
 
-// checkFree rejects an existing destination, unless the transfer also exists and may have created
-// it. If the destination is the result of an identical request, checkFree completes the new
-// transfer.
+// checkFree returns an error if the destination of t already exists, with two exceptions. If a
+// transfer with the same id exists, that transfer may have created the destination. If the
+// destination is the result of an identical earlier request, checkFree marks t as completed.
 func (cr *creator) checkFree(ctx context.Context, t *transfer.State) error {
 	spec := &t.Spec
 	there, err := cr.cfg.stores().For(ctx).Of(spec, spec.Destination).Stat(ctx, places.Name(spec.Destination))

@@ -44,10 +44,11 @@ func (s *System) deleteExpired(ctx context.Context) {
 	_ = all.Wait()
 }
 
-// isCompared reports whether repeating a transfer's command would replace the downloaded file if
-// the source has changed. Only the record has the version to compare with; without the record
-// everything would be fetched again. Results in S3 are not checked, because the current command may
-// be unrelated to S3.
+// isCompared reports whether a transfer's record is still needed for comparing versions. That is
+// the case if repeating the transfer's command would overwrite the downloaded file when the source
+// has changed. Only the record holds the downloaded version, so without the record the file would
+// be fetched again. Results in S3 are not checked, because the current command may be unrelated to
+// S3.
 func (s *System) isCompared(ctx context.Context, id string) bool {
 	snap, err := s.Get(ctx, id)
 	if err != nil {

@@ -39,7 +39,7 @@ type sharedCluster struct {
 	*testCluster
 	settings
 	ids []string
-	// numbered counts the ids that were tried.
+	// numbered is the number of candidate ids generated so far.
 	numbered int
 }
 
@@ -215,7 +215,8 @@ func TestMaxQueuedHoldsInACluster(t *testing.T) {
 			c.Errorf("%d refusals were counted, want 24", got)
 		}
 
-		// A repeated call is no new transfer.
+		// Repeating the request for an existing transfer creates nothing, so the quota does not
+		// reject it.
 		again := c.spec(namespace.Plain(ids[2]), oneConnection)
 		again.ID = ids[2]
 		if _, created, err := c.any(0).Create(c.Context(), again, true); created || err != nil {

@@ -280,7 +280,8 @@ func TestGroupPaused(t *testing.T) {
 	})
 }
 
-// TestGroupOwnerKilled kills nodes under a serialized group: order and limit hold.
+// TestGroupOwnerKilled kills nodes while a serialized group runs. The group must keep its order and
+// its limit on running members.
 func TestGroupOwnerKilled(t *testing.T) {
 	for _, proof := range []bool{true, false} {
 		t.Run(fmt.Sprint("proof ", proof), func(t *testing.T) {
@@ -302,7 +303,7 @@ func TestGroupOwnerKilled(t *testing.T) {
 	}
 }
 
-// TestGroupManyMembers gives turns to many, on all nodes.
+// TestGroupManyMembers runs a group with many members, which are spread over all nodes.
 func TestGroupManyMembers(t *testing.T) {
 	inCluster(t, 1, 3, func(c *testCluster) {
 		c.group(group.Spec{Name: "q", Limit: 4})

@@ -10,8 +10,9 @@ import (
 	"godwit/transfer/group"
 )
 
-// TestGroupPassesConnections has the members of a serialized group run on different
-// nodes: connections to their common host go with the turn.
+// TestGroupPassesConnections runs the members of a serialized group on different nodes. When the
+// turn passes to the next member, the connections to their common host must pass to that member's
+// node too.
 func TestGroupPassesConnections(t *testing.T) {
 	inCluster(t, 2, 3, func(c *testCluster) {
 		c.slow()
@@ -27,9 +28,9 @@ func TestGroupPassesConnections(t *testing.T) {
 	})
 }
 
-// TestGroupCountsSoon kills a node under a serialized group while another node, possibly the one
-// that grants turns, is unaware of the death. Once that node learns of it, no member waits for the
-// next regular count.
+// TestGroupCountsSoon kills a node while a serialized group runs. Another node, possibly the one
+// that grants turns, learns of the death late. Once it does, no member may have to wait for the
+// group's periodic recount of its members.
 func TestGroupCountsSoon(t *testing.T) {
 	for i := range 9 {
 		killed, blind := fmt.Sprintf("n%d", i/3+1), fmt.Sprintf("n%d", i%3+1)
@@ -97,9 +98,9 @@ func TestGroupTurnLost(t *testing.T) {
 	}
 }
 
-// TestGroupPauseMessages pauses a group in which every member has a turn. Each member gets about
-// one request to return its turn, rather than one per response of another member. No member starts
-// in place of those that stop.
+// TestGroupPauseMessages pauses a group in which every member has a turn. The group must ask each
+// member about once to return its turn, and not ask again whenever another member responds. No
+// member may start in place of the members that stop.
 func TestGroupPauseMessages(t *testing.T) {
 	inCluster(t, 30, 3, func(c *testCluster) {
 		const members = 150

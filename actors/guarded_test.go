@@ -50,8 +50,8 @@ func unless(away *bool) guardCheck {
 	}
 }
 
-// TestGuardedUploads suspends a node during an upload: another node may have continued it, so that
-// no more requests are made.
+// TestGuardedUploads suspends a node during an upload. The node must make no more requests, because
+// another node may have resumed the upload.
 func TestGuardedUploads(t *testing.T) {
 	away := false
 	far := &counting{}
@@ -84,8 +84,8 @@ func TestGuardedUploads(t *testing.T) {
 	}
 }
 
-// TestGuardedOutlets suspends a node before it delivers for a task and runs a command: another
-// node may have done both, so it does neither.
+// TestGuardedOutlets suspends a node before it sends a task's delivery and before it runs a task's
+// command. The node must do neither, because another node may already have done both.
 func TestGuardedOutlets(t *testing.T) {
 	away := false
 	done := 0

@@ -66,8 +66,8 @@ func (cp *comparer) inspect(ctx context.Context, spec request.Spec, known conten
 	return found, nil
 }
 
-// isKnown reports whether a response has the version that a caller identifies by entity tag and
-// date. The caller's copy is trusted, and the time when it was fetched is unknown.
+// isKnown reports whether resp has the version that known identifies by entity tag and date. The
+// caller's copy is assumed to be intact, and the time when it was fetched is unknown.
 func isKnown(known content.Validator, resp *backend.Response) bool {
 	known.Date, known.Encoding = resp.Validator.Date, resp.Validator.Encoding
 	source := &current.Source{Version: current.Version{Validator: resp.Validator, Size: resp.Size}}

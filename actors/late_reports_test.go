@@ -77,9 +77,9 @@ func TestListsShowAnsweredCommands(t *testing.T) {
 	})
 }
 
-// TestDestinationFreeAfterRead requests a transfer before it runs, but delays the read until the
-// record shows an end that the shard does not know of yet. A client that sees the end can write to
-// the same destination.
+// TestDestinationFreeAfterRead gets a transfer that is not running yet, and delays the read of its
+// record until the transfer has ended. The client thus sees the end before the shard does, and must
+// still be able to reuse the destination.
 func TestDestinationFreeAfterRead(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		same := func(s *request.Spec) { s.Destination, s.IfExists = dest("shared"), request.IfExistsOverwrite }

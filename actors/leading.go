@@ -29,7 +29,8 @@ type sharer struct {
 // transfer fetches the URL itself.
 const leadTimeout = 500 * time.Millisecond
 
-// askLeader returns the leading transfer for a key.
+// askLeader returns the id of the leader for key: the transfer that fetches the content for all
+// transfers that share it.
 func (sh *sharer) askLeader(ctx context.Context, key []byte, id, lost string) (string, error) {
 	r := sh.routes.Load()
 	if r == nil {

@@ -84,7 +84,8 @@ func TestIdleNodes(t *testing.T) {
 	})
 }
 
-// TestMisleadingRefusal: a port that refuses connections costs a living node its lease only once.
+// TestMisleadingRefusal checks that a live node whose port refuses connections loses its lease only
+// once.
 func TestMisleadingRefusal(t *testing.T) {
 	inCluster(t, 60, 2, func(c *testCluster) {
 		c.slow()
@@ -103,8 +104,9 @@ func TestMisleadingRefusal(t *testing.T) {
 	})
 }
 
-// TestOutageForAllNodes: after 30 s without the store no node revokes a lease, even of a node that
-// it cannot reach, and no transfer is claimed or read again.
+// TestOutageForAllNodes makes the store unavailable to all nodes for 30 s. Afterwards no node may
+// revoke a lease, not even the lease of an unreachable node, and no transfer may be claimed or read
+// again.
 func TestOutageForAllNodes(t *testing.T) {
 	for name, refuses := range map[string]func(storagetest.Call) bool{
 		"all requests": func(storagetest.Call) bool { return true },

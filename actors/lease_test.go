@@ -282,8 +282,8 @@ func (b *bubble) revoke() {
 	}
 }
 
-// TestStopReleases ends a node in the middle of its work: records and lease are
-// released, and the next incarnation fetches nothing again that was stored.
+// TestStopReleases stops a node while transfers run. The node must release its records and its
+// lease, and its next incarnation must not fetch stored data again.
 func TestStopReleases(t *testing.T) {
 	for name, limits := range map[string]storage.Limits{"folder": fileLimits(), "objects": s3Limits()} {
 		t.Run(name, func(t *testing.T) {

@@ -29,9 +29,9 @@ func TestLife(t *testing.T) {
 	})
 }
 
-// TestUnattendedWhilePublishing ends a transfer's command while the result is being published. The
-// transfer is shown as paused like any other, so that a command that follows the transfer resumes
-// it.
+// TestUnattendedWhilePublishing ends the command that started a transfer while the result is being
+// published. The transfer must be shown as paused, as in any other phase, so that a later command
+// that follows the transfer resumes it.
 func TestUnattendedWhilePublishing(t *testing.T) {
 	for _, parts := range []int{1, 3} { // from memory, and from an upload
 		inBubble(t, parts, func(b *bubble) {

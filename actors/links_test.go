@@ -16,9 +16,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// withLink makes the nodes of a test use one link, or none if there is no timetable. Each process
-// knows only the recorded state of the link. The returned function returns the links of the latest
-// process.
+// withLink makes the nodes of a test use the link l, or no link if timetable is empty. Each process
+// knows only the recorded state of the link. withLink returns a function that returns the links of
+// the most recently started process.
 func (b *bubble) withLink(l link.Link, timetable string) func() *admission.Links {
 	b.Helper()
 	var links *admission.Links
@@ -183,8 +183,8 @@ func TestBudget(t *testing.T) {
 	})
 }
 
-// TestStartTime creates transfers that are to start tomorrow; one is resumed before, and
-// one is changed.
+// TestStartTime creates transfers that are scheduled to start tomorrow. It resumes one of them
+// early and changes another.
 func TestStartTime(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.config = rareRenewals
@@ -216,8 +216,8 @@ func TestStartTime(t *testing.T) {
 }
 
 // TestClockJumps sets the clock forward and back at 00:30, while two transfers wait for 02:00. One
-// has that start time, and the other's link opens then every day. Both resume when the clock shows
-// 02:00.
+// transfer has 02:00 as its start time, and the other uses a link that opens daily at 02:00. Both
+// must resume when the clock shows 02:00.
 func TestClockJumps(t *testing.T) {
 	const soon = 5 * time.Second // a jump is noticed within that time
 	for name, tt := range map[string]struct{ jump, start, link time.Duration }{

@@ -169,8 +169,8 @@ func TestListAfterRestart(t *testing.T) {
 	})
 }
 
-// TestWatchCoalesces reads a watch late: there is one value, the latest, and
-// then the end.
+// TestWatchCoalesces checks that a watcher that reads late receives only the latest value, followed
+// by the end of the watch.
 func TestWatchCoalesces(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Rate: partSize} }

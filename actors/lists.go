@@ -33,7 +33,8 @@ type listerConfig struct {
 	Timeout time.Duration
 	// Others returns the other members of the cluster; known is false until they are known.
 	Others func() (others []placement.Member, known bool)
-	// Call sends a request to another member, Registry to the registry of this node.
+	// Call sends a request to another member. Registry sends a request to the registry of this
+	// node.
 	Call     func(ctx context.Context, to placement.Member, kind string, req, res proto.Message) error
 	Registry func(ctx context.Context, request any) (answer any, err error)
 	// Closed reports whether the node is shutting down.
@@ -54,8 +55,8 @@ const (
 	kindMembers  = "census"
 )
 
-// The backoff doubles from listsMinBackoff to listsMaxBackoff. Transfers for which no node responds
-// are listed from their records after storeFallbackDelay.
+// The backoff doubles from listsMinBackoff to listsMaxBackoff. If the owner of some transfers does
+// not respond within storeFallbackDelay, those transfers are listed from their stored records.
 const (
 	listsMinBackoff    = 25 * time.Millisecond
 	listsMaxBackoff    = 400 * time.Millisecond

@@ -105,7 +105,8 @@ func (l *lister) recorded(ctx context.Context, e *index.Entry) *record.Snapshot 
 	return snap
 }
 
-// matchesSpec checks the conditions that an entry has no fields for.
+// matchesSpec checks the conditions of q that need the transfer's spec, because an index entry
+// lacks the fields for them.
 func (l *lister) matchesSpec(ctx context.Context, q *index.Query, spec *request.Spec) bool {
 	return q.Destination == "" || !places.IsOtherServer(spec.Site, l.cfg.Stores.For(ctx).SiteOf(spec))
 }

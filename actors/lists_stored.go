@@ -46,8 +46,8 @@ func (l *lister) listStored(ctx context.Context, shards []int, q index.Query) ([
 	return out, nil
 }
 
-// addStored reads records and adds those that match a query to a page. It returns the start of the
-// page, up to one more than the query's limit.
+// addStored reads the records with the given ids and adds those that match q to page. It returns
+// the page sorted and truncated to q.Limit+1 transfers.
 func (l *lister) addStored(ctx context.Context, page []*record.Snapshot, ids []string, q *index.Query) ([]*record.Snapshot, *errcode.Error) {
 	found := make([]*record.Snapshot, len(ids))
 	group, ctx := errgroup.WithContext(ctx)
@@ -75,8 +75,9 @@ func (l *lister) addStored(ctx context.Context, page []*record.Snapshot, ids []s
 	return page[:min(len(page), q.Limit+1)], nil
 }
 
-// storedIDs returns the transfers of some shards. ended has the transfers whose summaries match the
-// query, in the query's order; ids has the transfers without a verified summary.
+// storedIDs lists the ids of the transfers in the given shards. Transfers with a verified summary
+// are returned in ended if they match q, in the order of q. All transfers without a verified
+// summary are returned in ids.
 func (l *lister) storedIDs(ctx context.Context, shards []int, q *index.Query) (ids, ended []string, _ *errcode.Error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.Timeout)
 	defer cancel()

@@ -31,7 +31,7 @@ import (
 type cluster struct {
 	here, there index.ShardSet
 	silent      bool
-	// atFirst are the shards of the other node when it sends the first page of members.
+	// atFirst holds the shards that the other node owns when it sends the first page of members.
 	atFirst index.ShardSet
 }
 

@@ -12,8 +12,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestPartsAreListedBeforeTheyAreSynced takes over a download. Syncing makes the store trust all
-// parts that were reported to it, although a power loss may have destroyed some.
+// TestPartsAreListedBeforeTheyAreSynced checks that a node that takes over a download lists the
+// stored parts before it syncs them to disk. After a sync the store trusts all parts that were
+// reported to it, although a power loss may have destroyed some.
 func TestPartsAreListedBeforeTheyAreSynced(t *testing.T) {
 	inBubble(t, 16, func(b *bubble) {
 		var mu sync.Mutex

@@ -14,7 +14,8 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// A shard cannot leave while the record of a new transfer waits for a throttled store.
+// A shard cannot move to another node while the write of a new transfer's record waits for a
+// throttled store.
 func TestDownloadRunsUntilItsShardCanLeave(t *testing.T) {
 	home := placement.Table([]placement.Member{{Name: "n1"}, {Name: "n2"}}, record.Shards)
 	find := func(prefix string, matches func(shard int) bool) string {

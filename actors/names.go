@@ -92,7 +92,8 @@ func WokenLease(lease *recordpb.Lease) *recordpb.Lease { return ownership.Woken(
 // NormalizeTraceparent returns the canonical form of a traceparent header, "" if it is invalid.
 func NormalizeTraceparent(header string) string { return tracing.Normalize(header) }
 
-// Uses reports whether a transfer reads from or writes to a scheme with a property.
+// Uses reports whether has returns true for the scheme of a URL that the transfer reads from or
+// writes to.
 func Uses(spec *request.Spec, has func(locator.Scheme) bool) bool { return places.Uses(spec, has) }
 
 // IsOtherServer reports whether the settings name a different S3 server than the one where a

@@ -7,7 +7,8 @@ import (
 	"godwit/internal/caller"
 )
 
-// Owned returns the kinds of records that a namespace has, such as "transfers". Ended records count.
+// Owned returns the kinds of records that exist in a namespace, such as "transfers". Ended records
+// are included.
 func (s *System) Owned(ctx context.Context, ns string) (kinds []string, _ error) {
 	ctx = caller.WithNamespace(ctx, ns)
 	entities := func(kind record.Kind) func() (int, error) {

@@ -24,7 +24,8 @@ func oddDigests() []oddServer {
 	right := md5.Sum(oddContent)
 	wrongMD5, rightMD5 := base64.StdEncoding.EncodeToString(wrong[:]), base64.StdEncoding.EncodeToString(right[:])
 	crc := base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint64(nil, crc64nvme.Checksum(oddContent)))
-	// ranged serves ranges, once sends everything in one response, and endless omits the length.
+	// ranged serves byte ranges. once sends the whole content in one response. endless omits the
+	// content length.
 	ranged := func(name, value string) func(int, http.ResponseWriter, *http.Request) {
 		return func(_ int, w http.ResponseWriter, r *http.Request) {
 			w.Header().Set(name, value)

@@ -34,10 +34,12 @@ var oddDate = time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
 type oddServer struct {
 	name   string
 	handle func(n int, w http.ResponseWriter, r *http.Request)
-	// headers are the user's; checksum declares the right one.
+	// headers are request headers that the user supplies. If checksum is set, the transfer declares
+	// the correct checksum.
 	headers  []remote.Header
 	checksum bool
-	// says is a part of the expected error, "" for success; fallback is the expected fallback.
+	// says is a substring of the expected error, or "" if the transfer must succeed. fallback is
+	// the fallback that the transfer is expected to use.
 	says     string
 	fallback transfer.FallbackKind
 }
@@ -146,7 +148,8 @@ func part(w http.ResponseWriter, status int, contentRange string, body []byte) {
 	_, _ = w.Write(body)
 }
 
-// plainOnly is a server that sends everything for a plain request, and fails for ranges.
+// plainOnly returns a server that sends the whole content for a request without a range. Range
+// requests go to the faulty handler ranged.
 func plainOnly(name string, ranged func(w http.ResponseWriter, first, last int)) oddServer {
 	return oddServer{name: name, fallback: transfer.FallbackWhole, handle: func(_ int, w http.ResponseWriter, r *http.Request) {
 		if first, last, ok := asked(r); ok {
@@ -177,8 +180,8 @@ func (c *cutWriter) Write(p []byte) (int, error) {
 	panic(http.ErrAbortHandler)
 }
 
-// second returns a server that holds its first response until the handler further has responded to
-// other requests made meanwhile.
+// second returns a server that stalls its first response until a later request has been handled.
+// All later requests go to the handler further.
 func second(name string, fallback transfer.FallbackKind, further http.HandlerFunc) oddServer {
 	refused := make(chan struct{})
 	var once sync.Once
@@ -192,7 +195,8 @@ func second(name string, fallback transfer.FallbackKind, further http.HandlerFun
 	}}
 }
 
-// heldWriter holds back what follows the first bytes.
+// heldWriter lets the first bytes of a response through and blocks the rest until the channel until
+// is closed.
 type heldWriter struct {
 	http.ResponseWriter
 	free        int

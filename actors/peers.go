@@ -45,8 +45,9 @@ const (
 	kindShare   = "share"
 	kindTouch   = "touch"
 	kindLead    = "lead"
-	// kindCreateWithAccount is refused by earlier versions, which would drop the account and use
-	// their own server and credentials, or drop a rate schedule or IgnoreSize.
+	// kindCreateWithAccount is like kindCreate, for a transfer with an account, a rate schedule or
+	// IgnoreSize. Earlier versions reject this kind. With kindCreate they would silently drop these
+	// options, and use their own server and credentials instead of the account.
 	kindCreateWithAccount = "create-with-account"
 )
 

@@ -14,8 +14,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Random-access readers of a download request pieces from the node that fetches the download. The
-// node thus learns which bytes the readers need, and can deliver bytes that are not recorded yet.
+// A reader with random access to a download requests pieces of the content from the node that runs
+// the download. These requests tell that node which bytes readers need, and let it deliver bytes
+// that the transfer's record does not list yet.
 
 const (
 	// pieceSize is the largest size of a piece.

@@ -21,7 +21,7 @@ import (
 // silent is the response of a server that accepts a request and never responds.
 var silent = actorstest.Answer{Delay: 24 * time.Hour}
 
-// killer ends nodes on behalf of a transfer.
+// killer is a channel through which a transfer asks the test to kill its node.
 type killer chan struct{}
 
 func (k killer) kill() {
@@ -57,7 +57,8 @@ func (b *bubble) suspicion(id string) transfer.Suspicion {
 	return rec.State().Suspicion
 }
 
-// makeSuspects kills the node until its running transfers are suspects, and returns the next node.
+// makeSuspects kills the node until its running transfers are suspected of causing the crashes, and
+// returns the restarted node.
 func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
 	for range 3 {
 		settle(time.Second)
@@ -68,8 +69,8 @@ func (b *bubble) makeSuspects(sys *actors.System) *actors.System {
 	return sys
 }
 
-// TestKillerIsQuarantined: one of eight transfers ends every node that runs it. Only that transfer fails,
-// although no other one makes progress in the meantime.
+// TestKillerIsQuarantined runs eight transfers, one of which crashes every node that runs it. Only
+// that transfer may fail, although none of the others makes progress in the meantime.
 func TestKillerIsQuarantined(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		k := make(killer, 1)
@@ -102,8 +103,9 @@ func TestKillerIsQuarantined(t *testing.T) {
 	})
 }
 
-// TestKillerKeepsItsData: a transfer that ends its node at a later step is quarantined too, even if its
-// cleanup repeats that step. A retry does not fetch its parts again.
+// TestKillerKeepsItsData checks that a transfer that crashes its node at a later step is
+// quarantined too, even if its cleanup repeats that step. A retry must not fetch the stored parts
+// again.
 func TestKillerKeepsItsData(t *testing.T) {
 	for _, op := range []storagetest.Op{storagetest.OpBegin, storagetest.OpReadBack, storagetest.OpComplete} {
 		t.Run(string(op), func(t *testing.T) {
@@ -179,7 +181,8 @@ func TestProgressClearsSuspicion(t *testing.T) {
 	})
 }
 
-// TestOrderlyEndsAreNoDeaths: neither a graceful stop nor a lost lease makes a suspect.
+// TestOrderlyEndsAreNoDeaths checks that neither a graceful stop nor a lost lease causes a transfer
+// to be suspected of crashing its node.
 func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return silent }
@@ -207,8 +210,8 @@ func TestOrderlyEndsAreNoDeaths(t *testing.T) {
 	})
 }
 
-// TestSuspectsTakeTurns: a suspect waits with a reason while another one is on trial, and gives up its
-// slot when it is paused meanwhile.
+// TestSuspectsTakeTurns checks that transfers suspected of crashing their node run one at a time. A
+// waiting suspect reports why it waits, and gives up its slot if it is paused meanwhile.
 func TestSuspectsTakeTurns(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		b.source.Script = func(_ int, req backend.Request) actorstest.Answer {

@@ -38,7 +38,8 @@ type backlog struct {
 	turn    *semaphore.Weighted
 	waiting int
 	counted time.Time
-	// creating has one unit for each creation in progress, and inProgress is their number.
+	// creating is a semaphore of which each creation in progress holds one unit. inProgress is the
+	// number of such creations.
 	creating   *semaphore.Weighted
 	inProgress atomic.Int64
 	// exactCounts counts the calls of countExactly.
@@ -92,7 +93,8 @@ func (b *backlog) reserve(ctx context.Context, limit int, count func() (int, err
 	if b.waiting < limit && time.Since(b.counted) >= recountAfter {
 		err = b.estimate(count)
 	}
-	// A count that began after this call is recent enough.
+	// Count exactly before rejecting, unless another call has started an exact count since this
+	// call began.
 	if err == nil && b.waiting >= limit && b.exactCounts.Load() == countsBefore {
 		err = b.countExactly(ctx, count)
 	}
@@ -131,9 +133,9 @@ func (b *backlog) countExactly(ctx context.Context, count func() (int, error)) e
 	return b.estimate(count)
 }
 
-// ownWork is the engine as tasks and warm sets use it. Their transfers count as waiting, but are
-// never rejected by the quota, because the work was already accepted and no client would repeat the
-// call.
+// ownWork wraps System for tasks and warm sets. The transfers that they create count toward the
+// quota of waiting transfers but are never rejected by it, because the work was already accepted
+// and no client would repeat the call.
 type ownWork struct{ *System }
 
 // Create is [System.Create] without the limit of waiting transfers.

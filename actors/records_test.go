@@ -111,8 +111,8 @@ func TestBadRecordsConcernNobodyElse(t *testing.T) {
 	}
 }
 
-// TestRecordOfAnotherNode leaves a transfer alone that another node owns, until
-// that node has released it.
+// TestRecordOfAnotherNode checks that a node does not touch a transfer that another node owns until
+// the owner has released it.
 func TestRecordOfAnotherNode(t *testing.T) {
 	inBubble(t, 3, func(b *bubble) {
 		sys := b.node()

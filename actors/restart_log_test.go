@@ -10,8 +10,9 @@ import (
 	"godwit/storage/backend"
 )
 
-// TestLifeOverNodes checks that one log field finds a transfer in the logs of both processes that
-// owned it. Its wait for a slot includes the time before the first process ended.
+// TestLifeOverNodes checks that a single log field identifies a transfer in the logs of both
+// processes that owned it. The reported wait for a slot must include the time spent waiting in the
+// first process.
 func TestLifeOverNodes(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(int, backend.Request) actorstest.Answer { return actorstest.Answer{Delay: 20 * time.Second} }

@@ -44,8 +44,8 @@ func requestHash(token string) string {
 	return nonce[min(len(nonce), record.NonceSize):]
 }
 
-// findResult completes a new transfer if the object at its destination is the result of an earlier one
-// with the same request.
+// findResult marks the new transfer t as completed if the object at its destination is the result
+// of an earlier transfer with the same request.
 func (cr *creator) findResult(ctx context.Context, t *transfer.State, there storage.ObjectInfo) bool {
 	hash := requestHash(t.Nonce)
 	if hash == "" || hash != requestHash(there.Token) || t.Spec.BodySource != "" {
@@ -64,11 +64,13 @@ func (cr *creator) findResult(ctx context.Context, t *transfer.State, there stor
 	return true
 }
 
-// FindResult returns the completed download whose result is at the destination of spec and matches
-// the source's current content. It returns nil if the content must be downloaded. With adopt, a
-// destination without a record is accepted according to [current.Policy], and is recorded as a
-// skipped transfer with the id of the spec, so that later calls compare versions. The spec must
-// come from request.Normalize.
+// FindResult checks whether the destination of spec already holds the source's current content. If
+// so, it returns the completed download that wrote the destination. It returns nil if the content
+// must be downloaded. The spec must come from request.Normalize.
+//
+// If adopt is set, a destination that no record describes may be accepted too, according to
+// [current.Policy]. It is then recorded as a skipped transfer with the id of spec, so that later
+// calls can compare versions.
 func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error) {
 	if e := cr.cfg.accessOf(spec.ID).Check(&spec); e != nil {
 		return nil, e
@@ -88,7 +90,8 @@ func (cr *creator) FindResult(ctx context.Context, spec request.Spec, adopt bool
 	if last != nil {
 		remembered = last.State.Remembered()
 		remembered.Requested = backend.Identify(last.State.Spec.Source)
-		// A copy that findResult has recognized by its token is not a file of unknown origin.
+		// A result that findResult recognized by its token has a known origin, so it does not count
+		// as adopted.
 		remembered.Adopted = remembered.Adopted && last.State.Spec.IfExists != request.IfExistsFail
 	}
 	if spec.BodySource != "" || last != nil && !transfer.SameRequest(&last.State.Spec, &spec) {
@@ -143,8 +146,8 @@ func (cr *creator) lastDownload(ctx context.Context, spec *request.Spec) (*recor
 	}
 }
 
-// lastType returns the Content-Type of the last download of the same URL to the destination of a
-// spec, "" if none is known.
+// lastType returns the Content-Type of the last download with the same source and destination as
+// spec, or "" if it is unknown.
 func (cr *creator) lastType(ctx context.Context, spec *request.Spec) string {
 	last, err := cr.lastDownload(ctx, spec)
 	if err != nil || last == nil || locator.RedactURL(last.State.Spec.Source) != locator.RedactURL(spec.Source) {

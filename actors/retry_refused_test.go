@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// TestRefusedRetryFreesDestination retries a canceled download while its parts cannot be
-// removed: its destination is free for others all the same.
+// TestRefusedRetryFreesDestination retries a canceled download while its parts cannot be removed.
+// The retry is refused, and must leave the destination free for other transfers.
 func TestRefusedRetryFreesDestination(t *testing.T) {
 	inBubble(t, 8, func(b *bubble) {
 		b.hook = storagetest.FailOps(storagetest.Refused(), storagetest.OpAbort)

@@ -20,8 +20,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// router sends requests to the actors of this node and to the node that has a shard. While a shard
-// moves, no node responds for it for a moment: the router retries, so that callers do not notice.
+// router sends each request to the node that owns the request's shard, which may be this node.
+// While a shard moves, it briefly has no node that responds for it. The router then retries, so
+// that callers do not notice.
 type router struct {
 	cfg     Config
 	actors  *actor.ActorSystem
@@ -116,7 +117,8 @@ func (rt *router) owner(id string) (Member, *errcode.Error) {
 	return *m, nil
 }
 
-// freeFor returns the member that is about to acquire a free shard.
+// freeFor returns the member that is about to acquire the shard of id, which has no owner at the
+// moment.
 func freeFor(r *routes, id string) (Member, *errcode.Error) {
 	if m := r.topology.Member(r.proposed[record.ShardOf(id)]); m != nil {
 		return *m, nil
@@ -247,7 +249,7 @@ func (rt *router) remote(ctx context.Context, to Member, msg message.ForTransfer
 	var err error
 	if isRead(msg) {
 		var cancel context.CancelFunc
-		// The transfer's record can be read instead.
+		// Use a short timeout, because a read can fall back to the transfer's stored record.
 		ctx, cancel = context.WithTimeout(ctx, recordFallbackDelay)
 		defer cancel()
 	}

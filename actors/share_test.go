@@ -20,8 +20,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// share creates n transfers of one URL, s0 first, which fetches for all, and waits until all
-// run. The source takes 250 ms for a part on each connection.
+// share creates n transfers of one URL and waits until all of them run. Transfer s0 is created
+// first and fetches the content for all. The source takes 250 ms per part on each connection.
 func (b *bubble) share(sys *actors.System, n int, change ...func(*request.Spec)) {
 	b.Helper()
 	for i := range n {
@@ -201,8 +201,8 @@ func TestShareChangedResult(t *testing.T) {
 	})
 }
 
-// TestShareLittleMemory makes transfers to S3 wait for a leading transfer. They leave the leader
-// the memory that its parts need.
+// TestShareLittleMemory makes transfers to S3 wait for the transfer that fetches their content. The
+// waiting transfers must leave enough memory for the parts of that transfer.
 func TestShareLittleMemory(t *testing.T) {
 	const size, n = 11 << 20, 5
 	w := newWorld(t, "s3", size)

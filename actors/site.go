@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// siteOf returns the S3 server of a new transfer. An existing transfer stays at its server, unless
-// the settings name another one.
+// siteOf returns the S3 server for a transfer that is being created. If the transfer already
+// exists, it keeps its server, unless the current settings name a different one.
 func (cr *creator) siteOf(ctx context.Context, spec *request.Spec) string {
 	site := cr.cfg.stores().For(ctx).SiteOf(spec)
 	if site == "" {

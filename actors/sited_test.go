@@ -22,9 +22,9 @@ type server struct {
 func (s server) Site() string                       { return s.site }
 func (s server) At(site string) storage.ObjectStore { return s.sites[site] }
 
-// A command without S3 settings resumes at the server where the transfer began, and contacts no
-// other server; this test has no store at that site. A command that names a different server has a
-// different destination.
+// A command without S3 settings resumes a transfer at the server where the transfer began. It must
+// contact no other server, so the test provides no store for the server that the command would
+// choose. For a command that names a different server, the same URL is a different destination.
 func TestSameCommandWithOtherSettings(t *testing.T) {
 	inBubble(t, 2, func(b *bubble) {
 		const private, other = "http://private?", "http://other?"

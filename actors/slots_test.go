@@ -178,8 +178,9 @@ func TestWatchSkipsQueued(t *testing.T) {
 	})
 }
 
-// A small file that waits for the disk has no slot, and its shard asks for one when the transfer joins
-// a completion group. It must not be published a second time.
+// A small file that is waiting to be flushed to disk has released its slot. If the transfer then
+// joins a completion group, its shard requests a slot again. The file must not be published a
+// second time.
 func TestSmallFileIsGrantedASlotWhileItIsSynced(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		var puts atomic.Int64

@@ -54,8 +54,8 @@ func (c *testCluster) createWhilePartitioned(start bool) []string {
 	return ids
 }
 
-// TestClusterOverlookedIsNotDenied requests transfers from a node that does not know that another
-// node has accepted them for its shards.
+// TestClusterOverlookedIsNotDenied has one node accept transfers for the shards of a second node,
+// without the second node's knowledge. It then requests these transfers from the second node.
 func TestClusterOverlookedIsNotDenied(t *testing.T) {
 	inCluster(t, 2, 2, func(c *testCluster) {
 		n1 := c.systems["n1"]

@@ -12,9 +12,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestSetsWithStoreFaults fails the k-th call to the state store in four ways, or kills a node at
-// that call, for all k. Meanwhile a completion group gets members of a transfer group, is enabled
-// and fires. In every case it fires once and counts every accepted member.
+// TestSetsWithStoreFaults injects a fault at the k-th call to the state store, for all k: the call
+// fails in one of four ways, or a node is killed. Meanwhile members of a transfer group join a
+// completion group, which is then enabled and fires. In every case the group must fire once and
+// count every accepted member.
 func TestSetsWithStoreFaults(t *testing.T) {
 	for name, fault := range map[string]*storagetest.Fault{
 		"refused":      ptr(storagetest.Refused()),
@@ -33,8 +34,8 @@ func TestSetsWithStoreFaults(t *testing.T) {
 
 func ptr[T any](v T) *T { return &v }
 
-// runSetsWithFault runs one group whose k-th store call fails, or kills the node; false if there
-// are fewer calls.
+// runSetsWithFault runs one completion group, and at the k-th store call injects fault or kills the
+// node. It returns false if there are fewer than k calls.
 func runSetsWithFault(t *testing.T, k int, fault *storagetest.Fault) (more bool) {
 	inNodes(t, 2, 0, func(c *testCluster, r *receiver) {
 		calls, dead := 0, make(chan struct{}, 1)

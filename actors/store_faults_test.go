@@ -35,8 +35,8 @@ type faultTest struct {
 	size   int64
 }
 
-// faultTests returns downloads of a few parts, the last one short, and of content that is put in
-// one piece.
+// faultTests returns two kinds of downloads: those with a few parts, the last of which is short,
+// and those that are stored in one piece.
 func faultTests() map[string]faultTest {
 	return map[string]faultTest{
 		"file":       {"file", 3*faultTestPartSize("file") + 5},
@@ -66,7 +66,8 @@ func TestEachStoreCallFails(t *testing.T) {
 	}
 }
 
-// runWithFault runs one transfer whose k-th store call fails; false if there are fewer calls.
+// runWithFault runs one transfer whose k-th store call fails. It returns false if there are fewer
+// than k calls.
 func runWithFault(t *testing.T, test faultTest, k int, fault storagetest.Fault) bool {
 	w := newWorld(t, test.scheme, test.size)
 	var calls atomic.Int64

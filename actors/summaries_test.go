@@ -128,8 +128,9 @@ func TestStartReadsNoEndedRecords(t *testing.T) {
 	})
 }
 
-// TestOutdatedSummaries lets a node without summaries, like older versions, change ended records
-// and crash. The next node finds the records that are unfinished again.
+// TestOutdatedSummaries has a node that writes no summaries, as in older versions, change ended
+// records and then crash. The next node must find the records that have become unfinished again,
+// despite their outdated summaries.
 func TestOutdatedSummaries(t *testing.T) {
 	for _, versions := range []bool{true, false} {
 		t.Run(fmt.Sprint("versions listed ", versions), func(t *testing.T) {
@@ -203,7 +204,8 @@ func TestDamagedSummaries(t *testing.T) {
 	})
 }
 
-// TestTakeoverReadsNoEndedRecords includes completion groups and tasks.
+// TestTakeoverReadsNoEndedRecords checks that a node that takes over shards reads no ended records,
+// including those of completion groups and tasks.
 func TestTakeoverReadsNoEndedRecords(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.withReceiver()

@@ -9,8 +9,8 @@ import (
 )
 
 // HandleFailure supervises the top-level actors. A node cannot work without its registry or its
-// lease, so a failure of either stops the node. Other actors restart together with all work that
-// depends on them, as after the loss of the lease.
+// lease, so a failure of either actor stops the node. Any other actor is restarted together with
+// all work that depends on it, just as when the node loses its lease.
 func (s *System) HandleFailure(_ *actor.ActorSystem, sup actor.Supervisor, child *actor.PID, crashes *actor.RestartStatistics, reason, _ any) {
 	crashes.Fail()
 	if child.Equal(s.registry) || child.Equal(s.holder) || crashes.NumberOfFailures(owner.Memory) > owner.CrashLimit {

@@ -217,8 +217,9 @@ func (b *bubble) loggedPanics() []string {
 	return slices.DeleteFunc(b.log.all(), func(line string) bool { return !strings.Contains(line, " stack=") })
 }
 
-// TestPanicOfEndpointIsCrash: a panic in a goroutine of an endpoint counts as a crash, not as a
-// network error, whether it reaches the actor through the context or through the error.
+// TestPanicOfEndpointIsCrash checks that a panic in a goroutine of an endpoint counts as a crash,
+// not as a network error. The panic may reach the actor through the context or through the returned
+// error.
 func TestPanicOfEndpointIsCrash(t *testing.T) {
 	for name, run := range map[string]func(context.Context) error{
 		"error is dropped": func(ctx context.Context) error {

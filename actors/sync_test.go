@@ -143,7 +143,8 @@ func TestSyncHoldsDeletionsUntilApproved(t *testing.T) {
 	})
 }
 
-// A later run may delete other files than those that the user has reviewed.
+// An approval applies to one run only, because a later run may delete files that the user has not
+// reviewed.
 func TestSyncDoesNotApproveDeletionsOfAnotherRun(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)
@@ -163,7 +164,7 @@ func TestSyncDoesNotApproveDeletionsOfAnotherRun(t *testing.T) {
 	})
 }
 
-// An approval is for the settings of its run.
+// An approval of deletions is valid only for the settings that its run had.
 func TestSyncDoesNotApproveDeletionsOfOtherSettings(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		f := newBatchFixture(b, 0)

@@ -38,8 +38,9 @@ func (rt *router) place(id string) (node string, nodes int) {
 	return m.Name, max(nodes, 1)
 }
 
-// Create records a normalized sync. A sync of that name must have the same settings, unless replace
-// is set. With run, Create starts a run or resumes the active one.
+// Create records a sync, whose spec must be normalized. If a sync of that name exists, it must have
+// the same settings, unless replace is set. If run is set, Create also starts a run or resumes the
+// active one.
 func (s Syncs) Create(ctx context.Context, spec *tree.Spec, replace, run bool) (*tree.State, error) {
 	cfg, own := &s.router.cfg, *spec
 	if err := s.check(ctx, spec); err != nil {
@@ -175,7 +176,8 @@ func (s Syncs) Report(ctx context.Context, name string, only []tree.Outcome) ite
 	})
 }
 
-// Verify compares the destination with the index; with content, by reading the files.
+// Verify compares the destination of a sync with its index. If content is set, Verify also reads
+// the files.
 func (s Syncs) Verify(ctx context.Context, name string, content bool) iter.Seq2[[]tree.Entry, error] {
 	return s.entries(ctx, name, func(state *tree.State) (iter.Seq2[[]tree.Entry, error], error) {
 		spec, run := &state.Spec, state.Last()

@@ -240,8 +240,8 @@ func (s *System) List(ctx context.Context, q Query) (Page, error) {
 	return s.lists.List(ctx, q)
 }
 
-// awaitRecords waits until this node has read the records that a query covers, however many are
-// still unread. Timeouts apply only to nodes that do not respond.
+// awaitRecords waits, without a timeout, until this node has read all records that a query covers.
+// Timeouts apply only to nodes that do not respond.
 func (s *System) awaitRecords(ctx context.Context, q Query) error {
 	if s.cfg.Ended == nil {
 		return nil

@@ -7,8 +7,9 @@ import (
 	"godwit/transfer"
 )
 
-// TestClusterSecondDeath kills a node that has taken over from another node, just as that node
-// returns. No transfer waits for connections while other transfers hold more.
+// TestClusterSecondDeath kills one node, and then kills a second node that has taken over some of
+// its transfers, just as the first node restarts. No transfer may wait for a connection while other
+// transfers hold extra ones.
 func TestClusterSecondDeath(t *testing.T) {
 	inCluster(t, 20, 3, func(c *testCluster) {
 		c.slow()

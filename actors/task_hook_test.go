@@ -21,8 +21,8 @@ import (
 	"godwit/transfer/task"
 )
 
-// TestWebhookForms uses receivers that reject formats that they cannot read. The same attempt
-// continues with a format that they accept.
+// TestWebhookForms delivers to receivers that reject the formats they cannot read. After such a
+// rejection, the same attempt must continue with a format that the receiver accepts.
 func TestWebhookForms(t *testing.T) {
 	for name, tc := range map[string]struct {
 		hook    task.Hook
@@ -73,7 +73,7 @@ func TestWebhookForms(t *testing.T) {
 	}
 }
 
-// TestLargeEvent: members are rendered only as long as the event can hold them.
+// TestLargeEvent checks that the rendering of members stops once they no longer fit into the event.
 func TestLargeEvent(t *testing.T) {
 	var rendered atomic.Int64
 	inCluster(t, 1, 0, func(c *testCluster) {

@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// inUploadCluster is a cluster with a server, and a source of some chunks.
+// inUploadCluster runs a test in a cluster with an upload server and a source of the given number
+// of chunks.
 func inUploadCluster(t *testing.T, protocol remote.Protocol, chunks, nodes int, test func(c *testCluster, far *actorstest.UploadServer)) {
 	t.Helper()
 	inCluster(t, 1, 0, func(c *testCluster) {
@@ -84,8 +85,9 @@ func TestUploadsOfAKilledNode(t *testing.T) {
 	})
 }
 
-// TestUploadsOfALostNode checks that a lost node's uploads wait until its lease has expired. This
-// holds even if the source's store rejects stale owners, because the server does not.
+// TestUploadsOfALostNode checks that a lost node's uploads wait until its lease has expired. They
+// must wait even if the store of the source rejects stale owners, because the upload server does
+// not reject them.
 func TestUploadsOfALostNode(t *testing.T) {
 	inCluster(t, 1, 0, func(c *testCluster) {
 		c.objects = actorstest.NewObjects(s3Limits())

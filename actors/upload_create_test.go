@@ -75,8 +75,8 @@ func TestUploadCreate(t *testing.T) {
 	})
 }
 
-// TestUploadCreatedTwice: a second creation returns the first upload, although its source is gone,
-// unless the specs differ.
+// TestUploadCreatedTwice checks that creating an upload again with the same spec returns the
+// existing upload, even if its source is gone. With a different spec it does not.
 func TestUploadCreatedTwice(t *testing.T) {
 	for name, change := range map[string]func(*request.Spec){"source": func(*request.Spec) {}, "form": form} {
 		t.Run(name, func(t *testing.T) {
@@ -132,7 +132,7 @@ func TestFormIsTheSameEachTime(t *testing.T) {
 	})
 }
 
-// TestSpool keeps content until it was sent.
+// TestSpool checks that spooled content is kept until it has been sent.
 func TestSpool(t *testing.T) {
 	for _, size := range []int{0, 1, partSize, 5*partSize + 3} {
 		inUpload(t, remote.ProtocolPut, 2, func(b *bubble, far *actorstest.UploadServer) {

@@ -83,7 +83,7 @@ func TestUploadKill(t *testing.T) {
 	}
 }
 
-// killUpload kills the node at the k-th call; false if there are fewer calls.
+// killUpload kills the node at the k-th call. It returns false if there are fewer than k calls.
 func (b *bubble) killUpload(far *actorstest.UploadServer, spec request.Spec, where string, k int) bool {
 	b.Helper()
 	b.killAt(far, where, k)
@@ -147,8 +147,8 @@ func (b *bubble) killAt(far *actorstest.UploadServer, where string, k int) {
 	}
 }
 
-// checkInterruptedUpload checks the end of an interrupted upload. If the upload can resume, the
-// bytes sent twice must not exceed most.
+// checkInterruptedUpload checks how an interrupted upload has ended. If the upload is resumable,
+// the argument most limits the number of bytes that may have been sent twice.
 func (b *bubble) checkInterruptedUpload(sys *actors.System, far *actorstest.UploadServer, spec *request.Spec, k int, most int64) {
 	b.Helper()
 	snap := b.await(sys, "a")

@@ -115,8 +115,8 @@ func TestUploadRetryAfter(t *testing.T) {
 	})
 }
 
-// TestTurnDoesNotCutAPost revokes the turn during a non-repeatable request, which still finishes. A
-// resumable upload waits instead.
+// TestTurnDoesNotCutAPost revokes an upload's turn in its group during a request. A non-repeatable
+// request must still finish, whereas a resumable upload is queued again.
 func TestTurnDoesNotCutAPost(t *testing.T) {
 	for name, test := range map[string]struct {
 		protocol remote.Protocol
@@ -147,8 +147,8 @@ func TestTurnDoesNotCutAPost(t *testing.T) {
 	}
 }
 
-// TestStopBeforeThePost stops the node while it records that the request is about to be sent. The
-// request was not sent, so the next process sends it.
+// TestStopBeforeThePost stops the node while it records that a POST request is about to be sent.
+// The request was not sent yet, so the next process must send it.
 func TestStopBeforeThePost(t *testing.T) {
 	inUpload(t, remote.ProtocolPost, 2, func(b *bubble, far *actorstest.UploadServer) {
 		var probed atomic.Bool
@@ -247,7 +247,7 @@ func TestUploadConnections(t *testing.T) {
 	})
 }
 
-// TestUploadSharesAHost bounds the connections of an upload by its share of the
+// TestUploadSharesAHost checks that an upload uses no more than its share of the connections to a
 // host.
 func TestUploadSharesAHost(t *testing.T) {
 	inUpload(t, remote.ProtocolPut, 1, func(b *bubble, far *actorstest.UploadServer) {

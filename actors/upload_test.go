@@ -26,7 +26,8 @@ const (
 	chunk    = partSize
 )
 
-// inUpload is a bubble with a server and a source of some chunks.
+// inUpload runs a test in virtual time, with an upload server and a source of the given number of
+// chunks.
 func inUpload(t *testing.T, protocol remote.Protocol, chunks int, test func(b *bubble, far *actorstest.UploadServer)) {
 	t.Helper()
 	inBubble(t, 1, func(b *bubble) {

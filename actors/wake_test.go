@@ -202,8 +202,8 @@ func TestResolver(t *testing.T) {
 	})
 }
 
-// TestHistoryOfAttempts remembers the requests that opened the source, a bounded
-// number of them.
+// TestHistoryOfAttempts checks that a transfer records the requests that opened its source, up to a
+// limit.
 func TestHistoryOfAttempts(t *testing.T) {
 	inBubble(t, 1, func(b *bubble) {
 		b.source.Script = func(n int, _ backend.Request) actorstest.Answer {

@@ -28,10 +28,12 @@ const maxWarmSets = 100
 
 var errNoWarmSet = &errcode.Error{Code: errcode.WarmNotFound}
 
-// CreateWarmSet creates a warm set in the namespace of ctx, or returns the existing set with the
-// same settings. The spec has a plain name. With replace, the settings of an existing set are
-// changed. If neither the caller nor the set has a webhook secret, secret signs the deliveries and
-// used is true.
+// CreateWarmSet creates a warm set in the namespace of ctx, or returns the existing set if it has
+// the same settings. The name in spec is not qualified with the namespace. If replace is set, an
+// existing set takes the new settings.
+//
+// The argument secret is a fallback for signing webhook deliveries. It applies if neither spec nor
+// the existing set has a webhook secret, and the result used reports whether it did.
 func (s *System) CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error) {
 	spec, e := warm.Normalize(spec)
 	if e != nil {

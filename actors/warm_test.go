@@ -154,8 +154,9 @@ func TestWarmSetRestartsAfterAPanic(t *testing.T) {
 	})
 }
 
-// crashInRun starts a run that replaces an old version and has a hanging download, and kills the
-// node at its n-th write to a store. It reports false if the run makes fewer writes.
+// crashInRun starts a run of a warm set and kills the node at its n-th write to a store. The run
+// replaces an old version, and one of its downloads hangs. crashInRun returns false if the run
+// makes fewer than n writes.
 func (b *bubble) crashInRun(n int64, hangs *atomic.Bool) bool {
 	var left atomic.Int64
 	left.Store(1 << 40)
@@ -253,7 +254,8 @@ func TestOversizedWarmSetFails(t *testing.T) {
 	})
 }
 
-// paddingSealer inflates records that name a download of a run.
+// paddingSealer is a Sealer that makes a record oversized if the record names downloads of a warm
+// set's run.
 type paddingSealer struct{ actorstest.Sealer }
 
 func (p paddingSealer) Seal(name string, plain []byte) ([]byte, error) {

@@ -120,7 +120,7 @@ func (w *world) normalized(s request.Spec) request.Spec {
 	return spec
 }
 
-// await follows a transfer until it is terminal and nothing of it is left to do.
+// await follows a transfer until it has ended and has no remaining work.
 func (w *world) await(sys *actors.System, id string) *record.Snapshot {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)

@@ -14,7 +14,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// The generations of the content that the origin of the kill scenario serves.
+// The generations of the content that the origin serves in the kill scenario, before and after the
+// content changes.
 const (
 	before = 1
 	after  = 2
@@ -23,7 +24,8 @@ const (
 // burst is how many bytes the counting origin sends at once.
 const burst = 256 << 10
 
-// farBurst replaces burst for one connection of a distant origin.
+// farBurst is used instead of burst if the origin simulates a distant server, which limits each
+// connection separately.
 const farBurst = 32 << 10
 
 // counter is an origin that generates its content, counts the bytes it serves and can change the

@@ -26,7 +26,7 @@ const discardAddrVariable = "BENCH_DISCARD_ADDR"
 // signatures nor checksums, and honors If-None-Match.
 type discard struct {
 	mu sync.Mutex // guards all below
-	// objects is by "/bucket/key", uploads by id.
+	// objects is keyed by "/bucket/key", and uploads by upload id.
 	objects map[string]stored
 	uploads map[string]*pending
 	serial  int
@@ -40,7 +40,7 @@ type stored struct {
 	landed time.Time
 }
 
-// pending is a multipart upload: sizes by part number.
+// pending is an unfinished multipart upload. It holds the size of each part by part number.
 type pending struct {
 	meta  http.Header
 	parts map[string]int64

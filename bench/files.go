@@ -12,9 +12,9 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// makeFile writes content to a file and flushes it to disk. The file is backdated by an hour,
-// because godwit does not trust a time less than a minute old when only the time distinguishes
-// versions.
+// makeFile writes content to a file and flushes it to disk. It backdates the file by an hour,
+// because godwit does not rely on a modification time alone to identify a version if that time is
+// less than a minute old.
 func makeFile(path string, c webtest.Content) error {
 	f, err := os.Create(path)
 	if err != nil {

@@ -120,8 +120,9 @@ func (r *reading) begin(ctx context.Context, id string) error {
 	return r.run(ctx, "get", r.source, "file://"+r.files+"/"+id, "--id", id, "--random-access", "--detach")
 }
 
-// download times a whole download, with one read per second if times is not nil. It also counts the
-// bytes served in excess of the content size.
+// download measures the time of a whole download. If times is not nil, it also reads from the
+// download once per second. twice is the number of bytes that the origin served in excess of the
+// content size.
 func (r *reading) download(ctx context.Context, id string, times *seekTimes) (took time.Duration, twice int64, err error) {
 	r.origin.reset(r.size)
 	began := time.Now()

@@ -66,8 +66,8 @@ func (r *relay) accept() {
 	}
 }
 
-// forward joins one connection to the target. The handshake of a distant
-// connection takes a round trip, so the first bytes wait for one more.
+// forward relays one connection to the target. It delays the first bytes by an extra round trip, to
+// simulate the handshake of a distant connection.
 func (r *relay) forward(near net.Conn) {
 	defer near.Close()
 	if sleep(r.ctx, r.rtt) != nil {
@@ -95,9 +95,9 @@ type packet struct {
 	due  time.Time
 }
 
-// room returns how many bytes may be in transit, which grows with the delivered bytes. Only half of
-// a window is data; the other half represents returning acknowledgements, which are not modelled
-// individually.
+// room returns how many bytes may be in transit. The window grows with the number of bytes
+// delivered so far. Only half of the window holds data; the other half stands for the returning
+// acknowledgements, which are not modelled individually.
 func room(delivered int64) int64 { return min(firstWindow+delivered, fullWindow) / 2 }
 
 // oneWay copies from src to dst with a delay of half a round trip.

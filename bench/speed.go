@@ -34,12 +34,13 @@ type row struct {
 	onRequest bool
 	tools     func() []tool
 	// base returns the URL of the origin's folder, with a trailing slash. It returns "" if the
-	// program named by server is not installed.
+	// program that the field server names is not installed.
 	base   func(s *stage) string
 	server string
 	// target is where S3 results go; nil means disk.
 	target func(s *stage) *s3Target
-	// origin is the S3 server that has the files of a batch; nil means that base serves them.
+	// origin returns the S3 server that holds the files of a batch. If origin is nil, the files are
+	// served at the URL that base returns.
 	origin func(s *stage) *s3Target
 }
 
@@ -97,8 +98,8 @@ func rowNames() []string {
 	return names
 }
 
-// scaled is the row with its sizes multiplied; a batch gets fewer files, not
-// smaller ones.
+// scaled returns a copy of r with its sizes multiplied by factor. For a batch, it scales the number
+// of files instead of their size.
 func (r row) scaled(factor float64) row {
 	if r.count > 0 {
 		r.count = max(1, int(float64(r.count)*factor))

@@ -12,13 +12,13 @@ import (
 type job struct {
 	// url is the URL to fetch. It consists of base, which ends in a slash, and name.
 	url, base, name string
-	// out is an empty folder for results, dest the result's path in it.
+	// out is an empty folder for results. dest is the path of the result within that folder.
 	out, dest string
 	// state is an empty folder for the tool's other files, and is its home directory.
 	state string
 	// cert is the PEM file of the origin's CA.
 	cert string
-	// lists are input files of the batch row by tool.
+	// lists maps each tool to its input file, which lists the URLs of a batch.
 	lists map[string]string
 	// content is the content to fetch. source is its path on disk, which the row "put" uploads.
 	content webtest.Content
@@ -67,13 +67,15 @@ func (p programs) lacks(names []string) string {
 	return ""
 }
 
-// shell runs a script whose $1, $2… are args: nothing needs quoting.
+// shell returns the command line that runs script with args as $1, $2 and so on, so that the
+// arguments need no quoting.
 func shell(script string, args ...string) []string {
 	return append([]string{"sh", "-c", script, "sh"}, args...)
 }
 
-// environment returns a tool's environment: a home directory without configuration, the CA of the
-// TLS origin for tools that read it from there, and the S3 server.
+// environment returns the environment variables for a tool. They set a home directory without
+// configuration, the S3 server, and the CA of the TLS origin for tools that read the CA from the
+// environment.
 func environment(j job) []string {
 	env := []string{
 		"HOME=" + j.state, "XDG_CONFIG_HOME=" + j.state, "XDG_DATA_HOME=" + j.state, "XDG_STATE_HOME=" + j.state,

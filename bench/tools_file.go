@@ -40,8 +40,8 @@ func rcloneCopy(p programs, j job) []string {
 	}
 }
 
-// syncedTools returns tools followed by a flush to disk, which godwit does automatically before its
-// command ends.
+// syncedTools returns tools that flush the file to disk after the download. godwit does so
+// automatically before its command ends.
 func syncedTools() []tool {
 	synced := func(name, program, script string) tool {
 		return tool{name + " && sync", []string{program}, func(p programs, j job) []string {

@@ -14,7 +14,8 @@ func syncRows() []row {
 	}}
 }
 
-// syncTools sync a prefix to a folder. rclone does not sync files to the disk, so sync follows it.
+// syncTools returns tools that sync an S3 prefix to a folder. rclone does not flush files to disk,
+// so the sync command is run after it.
 func syncTools() []tool {
 	return []tool{
 		{"godwit sync", []string{"godwit"}, func(p programs, j job) []string {

@@ -17,8 +17,9 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// acceptedURLs has equivalent spellings of URLs. Each spelling creates the same transfer, which
-// shows the URL in stored. The other URLs look alike but are different.
+// acceptedURLs lists equivalent spellings of URLs. Each spelling in the field same creates the same
+// transfer, which shows the URL given in stored. The URLs in the field another look similar but are
+// different.
 var acceptedURLs = []struct {
 	name, stored  string
 	same, another []string

@@ -37,7 +37,8 @@ type badInput struct {
 	cli errcode.Code
 }
 
-// statuses has the exit code and the HTTP status of the error codes that do not use 2 and 400.
+// statuses maps an error code to its exit code and HTTP status. Codes that are not listed have exit
+// code 2 and status 400.
 var statuses = map[errcode.Code][2]int{
 	"path.denied": {3, 403}, "key.reserved": {3, 403}, "egress.denied": {3, 403},
 	"request.too_large": {2, 413},
@@ -111,7 +112,7 @@ func badHeaders() []badInput {
 	for _, name := range []string{"Transfer-Encoding", "Trailer", "Upgrade", "Range", "If-Range", "If-Match", "Proxy-Authorization", "proxy-x"} {
 		add("header.reserved", name, canary)
 	}
-	// The command line omits the connection-specific headers of a copied command.
+	// The command line drops connection-specific headers, which a copied command may contain.
 	for _, name := range []string{"content-length", "Connection", "TE", "Expect"} {
 		rows = append(rows, badInput{name: "header " + name, fields: headers(name, canary), only: "api", code: "header.reserved"})
 	}

@@ -24,7 +24,7 @@ type destination struct {
 	put func(t testing.TB, data []byte)
 }
 
-// destinations are made anew for each use.
+// destinations maps each kind of destination to a function that creates a new one.
 var destinations = map[string]func(t testing.TB) destination{"file": toFile, "s3": toS3}
 
 func toFile(t testing.TB) destination {

@@ -208,7 +208,7 @@ func (s *server) healthy() {
 	ours(s.t, s.Stderr())
 }
 
-// ours fails the test if a log has a line that godwit did not format, such as a library's direct
+// ours fails the test if log contains a line that godwit did not format, such as a library's direct
 // output. The last line may be incomplete.
 func ours(t testing.TB, log string) {
 	t.Helper()
@@ -310,7 +310,7 @@ func records(t testing.TB, data string) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// files lists everything below a folder that is no folder.
+// files lists all entries below root that are not folders.
 func files(t testing.TB, root string) []string {
 	t.Helper()
 	var found []string

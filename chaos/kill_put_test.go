@@ -13,8 +13,8 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// TestKillPutToS3 kills the command that sends a file to a bucket when a share of the
-// parts has arrived, and runs it again: only parts in flight are sent twice.
+// TestKillPutToS3 kills a command that sends a file to a bucket after some of the parts have
+// arrived, and runs the command again. Only the parts in flight may be sent twice.
 func TestKillPutToS3(t *testing.T) {
 	long(t)
 	const parts, partSize, inFlight = 20, 5 * mib, 64 / 5

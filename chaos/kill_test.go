@@ -19,10 +19,11 @@ import (
 )
 
 const (
-	// size is the size of the download during which the node is killed or stopped, in bytes. rate
-	// is the origin's bytes per second on each of two connections. It is no more than a busy
-	// machine can read, because unread bytes in socket buffers are lost with the connection and
-	// would count as fetched.
+	// size is the size in bytes of the download during which the node is killed or stopped.
+	//
+	// rate is how many bytes per second the origin sends on each of two connections. It is low
+	// enough for a busy machine to keep up, because unread bytes in socket buffers are lost with
+	// the connection and would count as fetched.
 	size = 64 * mib
 	rate = 8 * mib
 	// inFlight is how many bytes one kill may waste: the bytes that a busy machine has not yet
@@ -77,8 +78,8 @@ func long(t testing.TB) {
 	}
 }
 
-// chosen reports whether the i-th row of a table is also tested in the ways that need a process
-// each. That applies to one row in eight, or to all rows if everything is set.
+// chosen reports whether the i-th row of a table also gets the slower tests that each start a
+// process. One row in eight does, or every row if the long tests are enabled.
 func chosen(i int) bool { return everything || i%8 == 0 }
 
 // killed runs `godwit get` and kills it each time the origin has served a given
@@ -150,7 +151,8 @@ func digestOf(t *testing.T, r io.Reader) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// judgeWaste fails the test if the kills wasted more than each bytes per kill.
+// judgeWaste fails the test if the kills wasted too many bytes. The argument each is the allowance
+// per kill.
 func (k *killed) judgeWaste(kills int, each int64) {
 	k.t.Helper()
 	extra := k.origin.BytesServed() - k.size

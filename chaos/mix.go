@@ -25,7 +25,7 @@ const (
 	quietFor   = 15 * time.Second
 	// settlePatience limits how long all work may take to end after the last fault.
 	settlePatience = 3 * time.Minute
-	// One in wholeEvery faults needs all nodes.
+	// On average, one in wholeEvery faults kills all nodes at once.
 	wholeEvery = 16
 	// sampleEvery is the interval between samples of the nodes.
 	sampleEvery = 5 * time.Second
@@ -49,8 +49,8 @@ type MixOptions struct {
 	Store string
 	// NearStore makes a state store in S3 respond immediately instead of after storeLatency.
 	NearStore bool
-	// Seed makes the harness's decisions repeatable. It does not control the nodes' behavior, and
-	// so not which nodes are running when a decision is due.
+	// Seed makes the harness's decisions repeatable. It does not control the nodes' behavior, so
+	// different nodes may be running when a decision is made.
 	Seed uint64
 	// Duration is how long faults are injected; Pause is the mean time between two faults.
 	Duration, Pause time.Duration
@@ -97,11 +97,13 @@ type mix struct {
 	closers []func()
 	began   time.Time
 
-	// guest is a node that joins and leaves again; calls is the last store call at which a node was
-	// killed. Only the goroutine that chooses faults uses these fields.
+	// guest is an extra node that joins the cluster and leaves it again. calls is the number of the
+	// store call at which a node was last killed. Only the goroutine that chooses faults uses these
+	// fields.
 	guest *nodes.Node
 	calls int
-	// rollingOut is the binary that nodes are being upgraded to; the same goroutine uses it.
+	// rollingOut is the binary that nodes are being upgraded to. Only the goroutine that chooses
+	// faults uses it.
 	rollingOut string
 
 	mu    sync.Mutex // guards what follows
@@ -110,7 +112,7 @@ type mix struct {
 	held map[*nodes.Node]bool
 	// active is how many lasting faults are under way.
 	active int
-	// faults are counted by kind, kills are processes that were killed.
+	// faults counts the faults by kind. kills counts the processes that were killed.
 	faults map[string]int
 	kills  int
 	// failed is the error that aborts the run.
@@ -248,7 +250,8 @@ func choose(dice *mathrand.Rand, table []Nemesis) Nemesis {
 	return table[0] // never: at is below the sum
 }
 
-// perform injects a fault, holds it at most until lasting ends, undoes it, and records these steps.
+// perform injects a fault, keeps it in place for its planned time or until the context lasting
+// ends, and then undoes it. It records these steps in the history.
 func (m *mix) perform(ctx, lasting context.Context, s *strike) {
 	overlaps := 1
 	if s.side {
@@ -322,8 +325,8 @@ func union(a, b []string) []string {
 	return slices.Compact(all)
 }
 
-// settle undoes all faults. It then waits until all nodes are members and all transfers and groups
-// have ended, or until the time for that is over.
+// settle undoes all faults. It then waits, up to a time limit, until all nodes are members and all
+// transfers and groups have ended.
 func (m *mix) settle(ctx context.Context) error {
 	if m.links != nil {
 		if err := m.links.Heal(ctx); err != nil {

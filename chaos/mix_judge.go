@@ -21,7 +21,7 @@ type MixReport struct {
 	Ended               map[string]int
 	Bytes               int64
 	Groups              int
-	// Faults are counted by kind; Kills are processes that were killed.
+	// Faults counts the faults by kind. Kills counts the processes that were killed.
 	Faults   map[string]int
 	Kills    int
 	Measures []check.Measure

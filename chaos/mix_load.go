@@ -43,8 +43,8 @@ const (
 	mixUpload   purpose = "upload"
 	// mixCondemned is a download of content that the origin does not have.
 	mixCondemned purpose = "condemned"
-	// mixGrouped is a download in a transfer group, mixCompletion a completion group of
-	// several transfers.
+	// mixGrouped is a download in a transfer group. mixCompletion is a completion group of several
+	// transfers.
 	mixGrouped    purpose = "grouped"
 	mixCompletion purpose = "completion"
 )

@@ -18,7 +18,7 @@ import (
 	"godwit/storage/s3/s3test"
 )
 
-// prepare starts everything.
+// prepare starts the servers, the nodes and everything else that the mix needs.
 func (m *mix) prepare(ctx context.Context) error {
 	if err := os.MkdirAll(nodes.Files(m.opts.Folder), 0o700); err != nil {
 		return fmt.Errorf("prepare a mix: %w", err)
@@ -145,7 +145,8 @@ func (m *mix) openServer() (endpoint string, err error) {
 	return server.URL, nil
 }
 
-// openSides starts origin, server and receiver, and makes the load.
+// openSides starts the origin, the upload server and the webhook receiver, and creates the load
+// generator.
 func (m *mix) openSides() (err error) {
 	host := m.opts.Driver.Host()
 	if m.origin, err = servers.StartOrigin(host, m.opts.Rate, m.rec); err != nil {

@@ -131,7 +131,7 @@ func (l *mixLoad) forget(ctx context.Context, j *mixJob) {
 		return
 	}
 	l.lookAgain(j)
-	// A member belongs to its group until that has ended.
+	// A member cannot be deleted until its completion group has ended.
 	for l.belongs(j) {
 		if nodes.Idle(ctx, time.Second) != nil {
 			return
@@ -271,7 +271,7 @@ func (l *mixLoad) sawSet(ctx context.Context, s *mixSet, g *pb.CompletionGroup) 
 	}
 	t, err := nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.Task(ctx, shown.Task) })
 	if err == nil && t.GetStatus() == pb.Task_PENDING && time.Until(t.GetNextAttemptTime().AsTime()) > nudgeAfter {
-		// The outcome is observed later.
+		// Ignore the result: a later check observes the outcome of the task.
 		_, _ = nodes.AskAny(ctx, l.m.c, func(ctx context.Context, n *nodes.Node) (*pb.Task, error) { return n.RedeliverTask(ctx, shown.Task) })
 	}
 }

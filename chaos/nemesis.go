@@ -18,13 +18,13 @@ type need int
 const (
 	// needLinks requires nodes that can be partitioned.
 	needLinks need = 1 << iota
-	// needObjects: results in S3, behind a proxy.
+	// needObjects requires results to be stored in S3, behind a proxy.
 	needObjects
-	// needState: the state in S3 as well.
+	// needState requires the state to be stored in S3 as well.
 	needState
-	// needMany: three nodes or more.
+	// needMany requires at least three nodes.
 	needMany
-	// needOld: the binary of an earlier release.
+	// needOld requires the binary of an earlier release.
 	needOld
 )
 
@@ -47,8 +47,8 @@ type undo func(context.Context) error
 type strike struct {
 	kind, detail string
 	nodes        []*nodes.Node
-	// begin injects the fault. It returns the function that undoes the fault after hold, or nil if
-	// there is nothing to undo.
+	// begin injects the fault. It returns the function that undoes the fault, or nil if there is
+	// nothing to undo. That function is called once the duration hold has passed.
 	begin func(context.Context) (undo, error)
 	hold  time.Duration
 	// graceful means that the fault must not lose anything. mayEnd means that the affected nodes
@@ -58,7 +58,7 @@ type strike struct {
 	// of overlapping faults.
 	side bool
 	// afresh means that the affected transfers restart from the beginning. hit returns the affected
-	// transfers, for faults that cannot affect every open transfer.
+	// transfers; it is set only for faults that affect just some of the unfinished transfers.
 	afresh bool
 	hit    func() []string
 }

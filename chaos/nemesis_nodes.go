@@ -54,8 +54,9 @@ var linkNemeses = []Nemesis{
 	})},
 }
 
-// lasting returns a fault of one node that lasts between from and to seconds and may overlap other
-// faults. begin receives a random number in roll.
+// lasting returns a Strike function for a fault that affects one node and may overlap other faults.
+// The arguments from and to bound the fault's duration, in seconds. begin injects the fault, and
+// receives a random number in roll.
 func lasting(from, to float64, begin func(ctx context.Context, m *mix, n *nodes.Node, roll int) (undo, error)) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		hold, roll := m.lasts(dice, from, to), dice.IntN(1<<20)
@@ -116,7 +117,8 @@ func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
 		err := m.c.Each(ctx, all, func(n *nodes.Node, _ context.Context) error { m.kill(n); return nil })
 		return func(ctx context.Context) error {
 			return m.c.Each(ctx, all, func(n *nodes.Node, ctx context.Context) error {
-				// A node may wait for another before it is ready.
+				// Stagger the starts, but run them concurrently, because a node may wait for
+				// another node before it is ready.
 				_ = nodes.Idle(ctx, time.Duration(slices.Index(all, n))*200*time.Millisecond)
 				return m.revive(ctx, n, false)
 			})
@@ -124,15 +126,15 @@ func strikeKillAll(m *mix, dice *mathrand.Rand) *strike {
 	}}
 }
 
-// killAtCallWithin is how long a node may take to make the call at which it is killed. mostCalls is
-// the highest call number that is used.
+// killAtCallWithin is how long to wait for a node to make the store call at which it is to be
+// killed. mostCalls is the highest call number at which a node is killed.
 const (
 	killAtCallWithin = 6 * time.Second
 	mostCalls        = 60
 )
 
-// strikeCall kills a node before or after the store executes the node's k-th request. k increases
-// by one each time.
+// strikeCall kills a node before or after the store executes the node's k-th request. Each use of
+// strikeCall increases k by one.
 func strikeCall(m *mix, dice *mathrand.Rand) *strike {
 	do := []proxy.Action{proxy.Drop, proxy.Lose}[dice.IntN(2)]
 	n := m.take(dice)

@@ -36,7 +36,8 @@ func strikeStore(rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
 	return strikeStoreFor(2, 12, rule)
 }
 
-// strikeStoreFor applies a rule for a random number of seconds between from and to.
+// strikeStoreFor returns a Strike function that applies a proxy rule for a random time. The
+// arguments from and to bound that time, in seconds.
 func strikeStoreFor(from, to float64, rule proxy.Rule) func(*mix, *mathrand.Rand) *strike {
 	return func(m *mix, dice *mathrand.Rand) *strike {
 		hold := m.lasts(dice, from, to)
@@ -50,7 +51,7 @@ func strikeStoreFor(from, to float64, rule proxy.Rule) func(*mix, *mathrand.Rand
 	}
 }
 
-// sideNemeses strike origins, the server of uploads, and receivers.
+// sideNemeses inject faults into origins, the upload server and webhook receivers.
 var sideNemeses = []Nemesis{
 	{Kind: "origin.reset", About: "the origin ends connections in the middle of bodies", Weight: 4, Strike: strikeOrigin(servers.Reset)},
 	{Kind: "origin.change", About: "the content changes in the middle of a body, and its ETag", Weight: 3, Strike: strikeOrigin(servers.Change)},

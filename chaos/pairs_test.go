@@ -33,8 +33,8 @@ type pair struct {
 // resumes is false for WebDAV, which cannot append to a file.
 func (p pair) resumes() bool { return p.to.Kind != "webdav" }
 
-// TestEveryPairSurvivesAKill kills the node that runs a copy of each pair when half of it has moved.
-// Another node resumes it.
+// TestEveryPairSurvivesAKill runs a copy for each pair of source and destination, and kills the
+// node when half of the content has been copied. Another node must resume the copy.
 func TestEveryPairSurvivesAKill(t *testing.T) {
 	if os.Getenv("GODWIT_TEST_LONG") != "1" {
 		t.Skip("long: set GODWIT_TEST_LONG=1")

@@ -119,8 +119,9 @@ func TestBadFraming(t *testing.T) {
 	s.healthy()
 }
 
-// TestTwoLengths hides a request behind another whose header and chunks disagree about its end. The
-// hidden request is not executed, in either order of the headers.
+// TestTwoLengths attempts request smuggling. It sends a request whose Content-Length and chunked
+// encoding disagree about where it ends, with a second request hidden behind it. The hidden request
+// must not be executed, whichever header comes first.
 func TestTwoLengths(t *testing.T) {
 	t.Parallel()
 	s := serve(t, nil)
@@ -256,7 +257,7 @@ func TestBadPlaces(t *testing.T) {
 		{"plain/f", "path.invalid", "path.invalid"},
 		{"plain/deeper/f", "path.invalid", "path.invalid"},
 		{"pipe/f", "path.invalid", "path.invalid"},
-		// The name is replaced; the file behind it is not written to.
+		// Overwriting a hard link replaces the name, and does not write to the linked file.
 		{"hard", "dest.exists", ""},
 	} {
 		want := download(fmt.Sprintf("fail%d", i), o.URL("/f"), s.file(c.name))

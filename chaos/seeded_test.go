@@ -14,8 +14,8 @@ import (
 	"godwit/chaos/nodes"
 )
 
-// seededBugs are typical bugs for a program like this, and prove that the checks detect them. Each
-// is a source patch in testdata/bugs.
+// seededBugs are typical bugs for a program like this. They are added on purpose, to prove that the
+// checks detect them. Each is a source patch in testdata/bugs.
 var seededBugs = []struct {
 	name string
 	// promise is the id of the promise that the bug breaks; kinds are the faults that expose the
@@ -29,13 +29,14 @@ var seededBugs = []struct {
 	{"blind_write", "S3", []string{"kill"}},
 }
 
-// protocolBugs are patches too, with the property test of package protocols that must find each.
+// protocolBugs maps further source patches to the property test of package protocols that must
+// detect each.
 var protocolBugs = map[string]string{
 	"end_of_data": "ftp-down", "trusted_size": "sftp-down", "other_resource": "http-down", "unsynced_bytes": "sftp-up",
 }
 
-// patched returns the file that a patch changes, below the root of the module,
-// and its text with the change.
+// patched returns the path of the file that a patch changes, relative to the module root, and the
+// file's patched text.
 func patched(name string) (file, text string, err error) {
 	patch, err := os.ReadFile(filepath.Join("testdata", "bugs", name+".patch"))
 	if err != nil {

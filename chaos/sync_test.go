@@ -40,8 +40,9 @@ func (s *seededTree) write(path, content string, modified time.Time) {
 	s.files[path] = content
 }
 
-// change removes a tenth of the files, gives a tenth other content of the same size and an older
-// time, and adds files. It returns the paths that were written and those that were removed.
+// change removes a tenth of the files and adds new ones. It also rewrites a tenth of the files with
+// different content of the same size and an older modification time. It returns the paths that were
+// written and the paths that were removed.
 func (s *seededTree) change(round, add int) (written, removed []string) {
 	for _, path := range slices.Sorted(maps.Keys(s.files)) {
 		switch s.dice.IntN(10) {

@@ -89,7 +89,8 @@ func TestAnotherNodeGoesOn(t *testing.T) {
 	if err := origin.Content().Verify(bytes.NewReader(fake.Objects()["results/big"])); err != nil {
 		t.Error(err)
 	}
-	// Allow for parts in flight and buffered bytes, which are less than the bytes served before.
+	// Allow for parts in flight and buffered bytes. The allowance is less than a restart from the
+	// beginning would cost.
 	if again := origin.BytesServed() - size; again > 24*mib {
 		t.Errorf("%d bytes were fetched twice", again)
 	}

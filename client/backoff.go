@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxRounds is how many times a call tries all servers, unless some are starting or
-// Config.RepeatFor allows more.
+// maxRounds is how many times a call tries each server. A call may make more rounds if a server is
+// starting or if Config.RepeatFor allows it.
 const maxRounds = 3
 
 // reconnect chooses the server for each attempt of one call or stream, paces the attempts, and
@@ -52,8 +52,8 @@ func (r *reconnect) fail(failure *Error) (round bool) {
 	return r.tries%len(r.c.servers) == 0
 }
 
-// nextRound pauses before a call tries all servers again. It returns the final error if there is
-// to be no other round.
+// nextRound pauses before a call tries all servers again. If the call should give up instead,
+// nextRound returns the final error.
 func (r *reconnect) nextRound(ctx context.Context, failure *Error) *Error {
 	limit := r.c.cfg.RepeatFor
 	switch {

@@ -20,9 +20,9 @@ type operation struct {
 	noTimeout bool
 }
 
-// call sends req to each server in turn, starting with the server that responded last, for a few
-// rounds or as long as the configuration allows. Answer is the response type of the method that
-// accepts req.
+// call sends req to each server in turn, starting with the server that responded last. It repeats
+// this for a few rounds, or for as long as the configuration allows. The type parameter Answer is
+// the response type of the method that accepts req.
 func call[Answer proto.Message](ctx context.Context, c *Client, op operation, req proto.Message) (Answer, error) {
 	answer, err := c.call(ctx, op, req)
 	if err != nil {
@@ -56,8 +56,8 @@ func (c *Client) call(ctx context.Context, op operation, req proto.Message) (pro
 	}
 }
 
-// try makes one attempt. Waited reports whether a call without a timeout failed only after running
-// for at least Config.CallTimeout.
+// try makes one attempt. The result waited is true if the call has no timeout and ran for at least
+// Config.CallTimeout before it failed.
 func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Message) (answer proto.Message, waited bool, err error) {
 	began := time.Now()
 	if !op.noTimeout {
@@ -72,8 +72,8 @@ func (c *Client) try(ctx context.Context, s *server, op operation, req proto.Mes
 	return response.Msg.Message, false, nil
 }
 
-// canRetry reports whether a failed call may be repeated. A call that was not executed always may;
-// a call with an unknown outcome may if it is idempotent.
+// canRetry reports whether a failed call may be repeated. A call that was not executed may always
+// be repeated. A call with an unknown outcome may be repeated only if it is idempotent.
 func canRetry(failure *Error, nonIdempotent bool) bool {
 	if errors.Is(failure.Err, http.ErrServerClosed) {
 		return false

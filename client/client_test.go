@@ -108,8 +108,8 @@ func TestCallsLeaveAServerThatStops(t *testing.T) {
 	}
 }
 
-// With RepeatFor, a call survives a server that breaks the connection and one that has not started
-// yet, unless a second execution could matter.
+// With RepeatFor, a call is retried if the server breaks the connection or has not started yet,
+// unless executing the call twice could have a different effect.
 func TestCallsAreRepeatedWithPatience(t *testing.T) {
 	f := &fakeServer{retry: func(string) (*pb.Transfer, error) { return nil, abortConnection() }}
 	f.create = func(r *pb.CreateTransferRequest) (*pb.Transfer, error) {
@@ -146,8 +146,8 @@ func TestCallsWaitForAServerThatStarts(t *testing.T) {
 	}
 }
 
-// Retry may have been executed when the response is lost, so it is sent to another server only if
-// the first one was not reached.
+// If the response to Retry is lost, the server may have executed the call. Retry is therefore sent
+// to another server only if the first server was not reached.
 func TestRetryIsNotDoneTwice(t *testing.T) {
 	broken := &fakeServer{retry: func(string) (*pb.Transfer, error) { return nil, abortConnection() }}
 	second := &fakeServer{retry: func(id string) (*pb.Transfer, error) { return transferIn(id, pb.Transfer_QUEUED, 0), nil }}

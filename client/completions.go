@@ -64,7 +64,8 @@ func (c *Client) AddTransfers(ctx context.Context, id string, transfers ...strin
 		&pb.AddTransfersRequest{Id: id, Transfers: transfers})
 }
 
-// EnableCompletionGroup closes the group to new members and allows it to fire. It is idempotent.
+// EnableCompletionGroup closes the group to new members and allows it to fire, that is, to run its
+// task. It is idempotent.
 func (c *Client) EnableCompletionGroup(ctx context.Context, id string) (*pb.CompletionGroup, error) {
 	return call[*pb.CompletionGroup](ctx, c, operation{name: "enable completion group", id: id},
 		&pb.EnableCompletionGroupRequest{Id: id})

@@ -60,8 +60,8 @@ type Config struct {
 	// ReconnectFor is how long a watch or a read keeps reconnecting while no server responds,
 	// measured from the last response. [Forever] means no limit.
 	ReconnectFor time.Duration
-	// MinBackoff and MaxBackoff bound the pause between these attempts. The pause doubles, with
-	// full jitter.
+	// MinBackoff and MaxBackoff bound the pause between attempts. Each pause is random, up to a
+	// limit that doubles with each failure ("full jitter").
 	MinBackoff, MaxBackoff time.Duration
 }
 

@@ -42,7 +42,8 @@ type entryStream struct {
 	req   *pb.ListEntriesRequest
 	retry *reconnect
 	yield func(*pb.Entry, error) bool
-	// last is the exact path of the last entry. If it is not valid UTF-8, it sorts after req.After.
+	// last is the exact path of the last entry. It normally equals req.After, but a path that is
+	// not valid UTF-8 cannot be sent there, so req.After then keeps an earlier path.
 	last string
 }
 

@@ -14,7 +14,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// breakingPlaces lists four entries, and breaks its connection after each response of two.
+// breakingPlaces is a server that lists four entries. It breaks the connection after sending two of
+// them.
 type breakingPlaces struct{ afters chan string }
 
 func (p breakingPlaces) ListEntries(_ context.Context, req *connect.Request[pb.ListEntriesRequest], stream *connect.ServerStream[pb.ListEntriesResponse]) error {

@@ -85,8 +85,8 @@ func (e *Error) Is(target error) bool {
 	return ok && t.Code == e.Code
 }
 
-// notExecuted reports whether a server refused the request because of its own state, so that
-// another server, or the same one later, may accept it.
+// notExecuted reports whether a server refused the request because of the server's own state, for
+// example because it is stopping. Another server, or the same server later, may accept the request.
 func (e *Error) notExecuted() bool {
 	return e.Code == codeStopping || e.Code == codeNotOwner
 }

@@ -103,8 +103,8 @@ func Example_downloader() {
 	// album: missing FAILED NOT_FOUND, one COMPLETED, two COMPLETED
 }
 
-// exampleService is a node with an origin that waits, a receiver of webhooks, and a folder for
-// results.
+// exampleService is the environment of the examples: a node, a webhook receiver, a folder for
+// results, and an origin server that does not respond until releaseOrigin is called.
 type exampleService struct {
 	folder           string
 	origin, receiver *httptest.Server

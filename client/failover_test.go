@@ -167,7 +167,8 @@ func TestWatchYieldsAnEndOnce(t *testing.T) {
 	}
 }
 
-// A failed transfer is retried while others are watched: its second end is yielded too.
+// If a failed transfer is retried while the watch still waits for other transfers, the watch also
+// yields the transfer's second final state.
 func TestWatchFollowsARetry(t *testing.T) {
 	first := &fakeServer{watch: func(_ context.Context, _ []string, send func(*pb.Transfer)) error {
 		send(endedTransfer("a", pb.Transfer_FAILED, 1))

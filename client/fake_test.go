@@ -30,7 +30,7 @@ type fakeServer struct {
 	// acknowledge also handles updates.
 	acknowledge func(id string) (*pb.Transfer, error)
 	remove      func(id string) error
-	// skips counts the watches that may skip queued transfers.
+	// skips counts the watch requests that allow the server to omit queued transfers.
 	skips  atomic.Int64
 	watch  func(ctx context.Context, ids []string, send func(*pb.Transfer)) error
 	read   func(ctx context.Context, offset int64, send func([]byte)) error

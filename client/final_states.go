@@ -11,7 +11,8 @@ import (
 // transfers have ended since.
 const maxFinalStates = 50_000
 
-// finalState identifies one end of a transfer, which may end again after a retry.
+// finalState identifies one final state of a transfer. A transfer that is retried can reach a final
+// state more than once.
 type finalState struct {
 	status pb.Transfer_Status
 	at     time.Time

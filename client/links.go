@@ -16,8 +16,8 @@ func (c *Client) Links(ctx context.Context) ([]*pb.Link, error) {
 }
 
 // OpenLink lets all transfers use a network link for the duration d, regardless of the link's
-// schedule and their cost policies. A duration of 0 ends the opening. The argument by is recorded
-// as the name of the requester.
+// schedule and of the transfers' cost policies. A duration of 0 ends such a period early. The
+// argument by is recorded as the name of the requester.
 func (c *Client) OpenLink(ctx context.Context, name string, d time.Duration, by string) (*pb.Link, error) {
 	req := &pb.OpenLinkRequest{Name: name, Duration: durationpb.New(d), By: by}
 	return call[*pb.Link](ctx, c, operation{name: "open link", id: name}, req)

@@ -32,7 +32,8 @@ type reader struct {
 	offset   int64
 	buffered []byte
 	stream   *connect.ServerStreamForClient[message]
-	// verified means that the stream continues the content that was read before.
+	// verified is set once the current stream is known to deliver the same content as the previous
+	// stream.
 	verified bool
 	// restarts is the number of restarts of the transfer when it was read.
 	restarts int32
@@ -86,9 +87,9 @@ func (r *reader) receive() *Error {
 	return nil
 }
 
-// verifyContent checks that a new stream continues the content of the previous stream. It queries
-// the same server after the first piece has arrived, so that the response is not older than the
-// piece.
+// verifyContent checks that a new stream delivers the same content as the previous stream. It asks
+// the stream's server for the transfer's state. It does so after the first piece has arrived, so
+// that the state is at least as recent as that piece.
 func (r *reader) verifyContent() *Error {
 	at := r.c.servers[r.retry.at]
 	answer, _, err := r.c.try(r.ctx, at, operation{}, &pb.GetTransferRequest{Id: r.id})
@@ -103,8 +104,8 @@ func (r *reader) verifyContent() *Error {
 	return nil
 }
 
-// failure translates an error. A change of the content is final: the transfer may continue, but the
-// bytes already read no longer belong to it.
+// failure converts err to an *Error. If the content has changed, the error is not retryable for the
+// reader: the transfer may go on running, but the bytes already read belong to the old content.
 func (r *reader) failure(err error) *Error {
 	failure := translate(r.ctx, "read transfer", r.id, err)
 	if failure.Code == codeOffset && r.restarts != unknownRestarts {

@@ -56,8 +56,8 @@ func TestReadDoesNotMixContents(t *testing.T) {
 	}
 }
 
-// If the result has become shorter than the bytes already read, the content has changed; otherwise
-// the offset was wrong.
+// Reading beyond the end of the result means that the content has changed if the reader has already
+// read bytes. Otherwise it means that the caller's offset was wrong.
 func TestReadBeyondTheEnd(t *testing.T) {
 	refuse := refusal(connect.CodeOutOfRange, "offset.invalid", "beyond the end", false)
 	short := newReadServer(1)

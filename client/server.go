@@ -22,8 +22,9 @@ type server struct {
 	methods sync.Map
 }
 
-// method calls one method of a service. All methods share this type, because a type for each pair
-// of messages, as in generated clients, adds a megabyte of code.
+// method is a Connect client for one method of a service. All methods share this one type.
+// Generated clients instantiate a type for each pair of request and response messages, which adds a
+// megabyte of code.
 type method = connect.Client[message, message]
 
 // message is a request or a response of any method.
@@ -84,8 +85,9 @@ func (s *server) stream(ctx context.Context, req proto.Message) (*connect.Server
 // failures are the last errors by server index; nil for servers that were not tried.
 type failures []*Error
 
-// starting reports whether a server refused the request because of its own state. That server, or
-// another that takes over, will soon accept the request.
+// starting reports whether any server refused the request because of its own state, for example
+// because it is starting. That server, or another server that takes over its work, will soon accept
+// the request.
 func (f failures) starting() bool {
 	for _, e := range f {
 		if e != nil && e.notExecuted() {

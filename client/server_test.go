@@ -47,7 +47,8 @@ func TestAnswersHaveTheExpectedTypes(t *testing.T) {
 	}
 }
 
-// zeroArguments are empty values for methods that take plain values and messages.
+// zeroArguments returns empty arguments for a method. It supports only methods whose parameters are
+// plain values and messages.
 func zeroArguments(ctx context.Context, method reflect.Type) (arguments []reflect.Value, ok bool) {
 	for in := range method.Ins() {
 		switch {

@@ -31,7 +31,7 @@ type fakeSets struct {
 	// created and statuses are the arguments of the latest calls.
 	created  []*pb.CompletionGroup
 	statuses []pb.CompletionGroup_Status
-	// becomes are the successive statuses of a group.
+	// becomes lists the statuses that the server reports for a group, one after another.
 	becomes []pb.CompletionGroup_Status
 }
 
@@ -84,7 +84,7 @@ func (s *fakeSets) MoveTransfer(_ context.Context, r *connect.Request[pb.MoveTra
 	return recordCall(s, "move transfer", &pb.Group{Name: r.Msg.GetName(), Members: &pb.GroupMembers{Order: []string{r.Msg.GetId()}}})
 }
 
-// ListGroups has two pages of two.
+// ListGroups returns two pages with two groups each.
 func (s *fakeSets) ListGroups(_ context.Context, r *connect.Request[pb.ListGroupsRequest]) (*connect.Response[pb.ListGroupsResponse], error) {
 	if r.Msg.GetPageToken() == "" {
 		return recordCall(s, "list groups", &pb.ListGroupsResponse{Groups: []*pb.Group{{Name: "a"}, {Name: "b"}}, NextPageToken: "b"})

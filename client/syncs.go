@@ -97,8 +97,9 @@ func (c *Client) WatchSync(ctx context.Context, name string, run int32) iter.Seq
 	}
 }
 
-// SyncEntries yields the report of the last run in the byte order of paths: the entries with one of
-// the outcomes, or all. An error ends the sequence.
+// SyncEntries yields the entries in the report of the last run, in the byte order of their paths.
+// If outcomes are given, it yields only entries with one of those outcomes. An error ends the
+// sequence.
 func (c *Client) SyncEntries(ctx context.Context, name string, outcomes ...pb.SyncEntry_Outcome) iter.Seq2[*pb.SyncEntry, error] {
 	return c.syncEntries(ctx, operation{name: "list sync entries", id: name}, &pb.ListSyncEntriesRequest{Name: name, Outcomes: outcomes})
 }
@@ -141,7 +142,8 @@ func (c *Client) syncEntries(ctx context.Context, op operation, req proto.Messag
 	}
 }
 
-// receive calls take for each message of one stream. Done reports whether take returned false.
+// receive calls take for each message of one stream. The result done is true if take returned
+// false.
 func receive[M proto.Message](ctx context.Context, s *server, req proto.Message, take func(M) bool) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stream, err := s.stream(ctx, req)

@@ -46,9 +46,9 @@ func (c *Client) DeleteNamespace(ctx context.Context, name string) error {
 	return err
 }
 
-// CreateToken creates a token with a role in the client's namespace, or for the cluster if the role
-// is "monitor" or "operator". With a ttl of 0 the token does not expire. No other call returns the
-// secret.
+// CreateToken creates a token with the given role. The token belongs to the client's namespace,
+// except that tokens with the role "monitor" or "operator" belong to the cluster. With a ttl of 0
+// the token does not expire. No other call returns the token's secret.
 func (c *Client) CreateToken(ctx context.Context, name, role string, ttl time.Duration) (*pb.Token, error) {
 	req := &pb.CreateTokenRequest{Name: name, Role: role}
 	if ttl != 0 {
@@ -57,8 +57,8 @@ func (c *Client) CreateToken(ctx context.Context, name, role string, ttl time.Du
 	return call[*pb.Token](ctx, c, operation{name: "create token", nonIdempotent: true}, req)
 }
 
-// Tokens returns the tokens of the client's namespace. With the role "root" and no [Config.Namespace],
-// it returns all tokens.
+// Tokens returns the tokens of the client's namespace. If the client has the role "root" and
+// [Config.Namespace] is empty, it returns the tokens of all namespaces.
 func (c *Client) Tokens(ctx context.Context) ([]*pb.Token, error) {
 	list, err := call[*pb.ListTokensResponse](ctx, c, operation{name: "list tokens"}, &pb.ListTokensRequest{})
 	return list.GetTokens(), err

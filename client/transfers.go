@@ -166,8 +166,9 @@ func (c *Client) FindResult(ctx context.Context, t *pb.Transfer, adopt bool) (*p
 	return res.GetTransfer(), err
 }
 
-// Explain returns the transfer and sentences that explain why it is not running, the decisive
-// reason first, or how fast it is running and what limits it.
+// Explain returns a transfer and sentences that explain its state. If the transfer is not running,
+// they give the reasons, the decisive reason first. If it is running, they report its speed and
+// what limits that speed.
 func (c *Client) Explain(ctx context.Context, id string) (*pb.Transfer, []string, error) {
 	res, err := call[*pb.ExplainTransferResponse](ctx, c, operation{name: "explain transfer", id: id}, &pb.ExplainTransferRequest{Id: id})
 	if err != nil {

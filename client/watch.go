@@ -57,8 +57,9 @@ type watch struct {
 	skipQueued bool
 }
 
-// stream watches on one server. More is false if the consumer has stopped. If the stream ends while
-// transfers are pending, the server is stopping, which counts as a failure.
+// stream watches the transfers on one server. The result more is false if the consumer has stopped.
+// If the stream ends while transfers are pending, the server is stopping, which counts as a
+// failure.
 func (w *watch) stream(ctx context.Context, ids []string, yield func(*pb.Transfer, error) bool) (failure *Error, more bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

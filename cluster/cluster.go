@@ -18,7 +18,7 @@ import (
 // Cluster is this node's membership in a cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg Config
-	// log writes through the gate passing, and is silent once that gate is shut.
+	// log writes through passing, a gate that drops all log records once it is shut.
 	log     *slog.Logger
 	passing *gate
 	// id is this instance's memberlist name, addr its gossip address.
@@ -32,8 +32,8 @@ type Cluster struct {
 	topology atomic.Pointer[Topology]
 	failed   chan error
 
-	// ctx is canceled by Leave or Close, which stops the goroutines that publishing and wg count.
-	// Joins in progress end with the transport.
+	// ctx is canceled by Leave or Close. That stops the goroutines that the wait groups publishing
+	// and wg track. A join in progress ends only when the transport shuts down.
 	ctx            context.Context
 	stop           context.CancelFunc
 	publishing, wg sync.WaitGroup
@@ -89,8 +89,9 @@ func build(cfg Config) *Cluster {
 	return c
 }
 
-// enter listens, joins and checks whether the node belongs to the cluster. Until the check passes,
-// other nodes see this node as joining and ignore it, so that a duplicate name disturbs no member.
+// enter starts listening, joins the seeds, and checks whether this node may be a member. Until the
+// check passes, other nodes see this node as joining and ignore it, so that a node with a duplicate
+// name disturbs no member.
 func (c *Cluster) enter() error {
 	if err := c.describe(c.cfg.Meta, true); err != nil {
 		return err
@@ -173,9 +174,9 @@ func (c *Cluster) Update(meta Meta) error {
 // has an error.
 func (c *Cluster) Topology() Topology { return *c.topology.Load() }
 
-// Failed delivers at most one error, a *NameTakenError, when the cluster recognizes a different
-// instance with this node's name. The receiver must stop the node, because the other instance owns
-// its records.
+// Failed returns a channel that delivers at most one error, a *NameTakenError, if a different
+// instance with this node's name takes precedence in the cluster. The receiver must then stop this
+// node, because the other instance owns the node's records.
 func (c *Cluster) Failed() <-chan error { return c.failed }
 
 // leaveTimeout bounds the leave message.
@@ -206,8 +207,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		patience = min(patience, leaveGossipTime)
 	}
 	if !told {
-		// The library waits until gossip has sent the message many times, and gossip rounds are
-		// infrequent.
+		// memberlist's Leave waits until gossip has sent the message many times. Regular gossip
+		// rounds are infrequent, so trigger extra ones.
 		passing, passed := context.WithCancel(ctx)
 		defer passed()
 		c.wg.Go(func() {
@@ -244,7 +245,8 @@ func (c *Cluster) notifyLeaving(ctx context.Context, within time.Duration) (told
 	if err != nil {
 		return false
 	}
-	// Skip joining instances. They may have given up, and otherwise learn it from other nodes.
+	// Skip instances that are still joining. They may have given up, and if not, other nodes tell
+	// them that this node has left.
 	others := slices.DeleteFunc(c.instances.others(c.id), func(l instance) bool { return l.joining })
 	answers := make(chan error, len(others))
 	for _, other := range others {

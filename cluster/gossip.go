@@ -21,8 +21,8 @@ type gossip struct {
 
 	mu   sync.Mutex
 	meta []byte
-	// foreign has the latest refusals for the caller of a join, because memberlist flattens errors
-	// to text.
+	// foreign holds the latest refusals. The caller of a join looks up its typed error here,
+	// because memberlist returns only the error's text.
 	foreign []*ForeignError
 }
 
@@ -77,7 +77,7 @@ func (g *gossip) NotifyUpdate(n *memberlist.Node) {
 }
 
 // NotifyLeave implements memberlist.EventDelegate. The argument does not show whether the node died
-// or left, so a leaving node sends its own message first.
+// or left gracefully, which is why a leaving node first sends a separate leave message.
 func (g *gossip) NotifyLeave(n *memberlist.Node) {
 	g.instances.dead(n.Name)
 	g.loads.forget(n.Name)
@@ -113,8 +113,8 @@ func (g *gossip) NotifyMerge(peers []*memberlist.Node) error {
 	return nil
 }
 
-// check returns why a node does not belong to this cluster, or nil, and logs it
-// once in a while.
+// check returns an error if a node does not belong to this cluster, and nil otherwise. It also logs
+// the error, at a limited rate.
 func (g *gossip) check(n *memberlist.Node) *ForeignError {
 	node, addr := nameOf(n.Name), n.Address()
 	theirs, _, err := decodeMeta(n.Meta)
@@ -147,14 +147,15 @@ func (c *Cluster) spread() {
 	rand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	givenUp := c.instances.justGivenUp()
 	if len(givenUp) > 0 && len(others) > 0 {
-		// Another member may know that the node declared dead has left gracefully.
+		// Exchange state with another member, which may know that the node declared dead has in
+		// fact left gracefully.
 		c.wg.Go(func() { _ = c.join(others[0].addr()) })
 	}
 	for _, other := range others[:min(len(others), spreadTo)] {
 		c.wg.Go(func() { c.ping(other) })
 	}
-	// Notify the nodes declared dead too. If such a node is alive, its second response shows that
-	// before a topology reports it as dead.
+	// Also ping the nodes that were declared dead. If such a node is alive, its response to the
+	// second ping proves that, before a topology reports the node as dead.
 	for _, other := range givenUp {
 		c.wg.Go(func() {
 			if c.ping(other) {

@@ -24,7 +24,8 @@ const (
 // instanceTable holds the instances known from gossip. Memberlist's callbacks write it and this
 // package's loops read it. No method blocks, because the callbacks run under memberlist's locks.
 type instanceTable struct {
-	// kick holds one token after any change; ended holds one token after an instance has ended.
+	// kick is signaled after any change, and ended is signaled after an instance has ended. Each
+	// channel buffers one signal.
 	kick, ended chan struct{}
 
 	mu        sync.Mutex
@@ -45,7 +46,7 @@ func newInstanceTable() *instanceTable {
 
 func (l *instanceTable) wake() { signal(l.kick) }
 
-// signal puts a token into a channel that has none.
+// signal sends a value on c without blocking. It does nothing if a value is already pending.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

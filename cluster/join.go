@@ -36,8 +36,8 @@ type seed struct {
 	resolved   time.Time
 }
 
-// resolve returns the seed's addresses, ip:port each; none when its name is not
-// known.
+// resolve returns the seed's addresses in the form ip:port. It returns none if the seed's name is
+// unknown.
 func (s *seed) resolve(ctx context.Context) ([]string, error) {
 	host, port, err := net.SplitHostPort(s.configured)
 	if err != nil {
@@ -175,8 +175,8 @@ func isUndecodable(err error) bool {
 	}, func(sign string) bool { return strings.Contains(err.Error(), sign) })
 }
 
-// nameTaken looks for another instance with this node's name that responds. An ended instance that
-// gossip has not yet declared dead does not respond.
+// nameTaken returns an error if another instance with this node's name responds to a ping. The ping
+// excludes an instance that has ended but that gossip has not yet declared dead.
 func (c *Cluster) nameTaken() error {
 	for _, other := range c.instances.others(c.id) {
 		if other.name == c.cfg.Name && !other.joining && other.addr() != c.addr && c.sameInstance(other) {

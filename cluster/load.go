@@ -12,10 +12,10 @@ import (
 	clusterv1 "godwit/protos/godwit/cluster/v1"
 )
 
-// A node's load changes several times per second, too often for its Meta, which every member would
-// pass on many times. The node sends each new load to all members in one datagram. The load is also
-// part of every response to a probe, which makes up for lost datagrams. Earlier versions ignore
-// both.
+// A node's load changes several times per second. That is too often to put it in Meta, because
+// every member retransmits each change of Meta many times. Instead, the node sends each new load
+// directly to all members, in one datagram each. The load is also part of every response to a
+// probe, which makes up for lost datagrams. Earlier versions ignore the load in both places.
 
 // loadTable has the latest load of each instance.
 type loadTable struct {
@@ -82,8 +82,8 @@ func (t *loadTable) setOwn(id string, load placement.Load) bool {
 	return true
 }
 
-// receive stores the load in a note, unless a later one has arrived before. Other notes are
-// ignored.
+// receive stores the load that body encodes, unless a newer load has already arrived. It ignores
+// other kinds of messages.
 func (t *loadTable) receive(body []byte) {
 	var note clusterv1.Note
 	if proto.Unmarshal(body, &note) != nil || note.GetLoad() == nil {

@@ -42,21 +42,21 @@ const (
 	connected
 	// unreachable means that dialing fails inconclusively.
 	unreachable
-	// refused: the port is closed, so the process has ended.
+	// refused means that the port is closed, so the process has ended.
 	refused
 )
 
-// connKey identifies the subject of a connState. An instance with a new incarnation or a different
-// address starts with a new state.
+// connKey identifies the instance, incarnation and address that a connState applies to. If the
+// incarnation or the address changes, the instance starts with a new connState.
 type connKey struct {
 	id, incarnation, addr string
 }
 
 func (l instance) key() connKey { return connKey{l.id, l.meta.Incarnation, l.meta.RemoteAddr} }
 
-// outranks reports whether l takes precedence over other, which has the same name. The later epoch
-// wins, dead or alive. Within an epoch a live instance wins, and between two live instances the
-// greater incarnation wins, so that all nodes choose alike.
+// outranks reports whether l takes precedence over other, an instance with the same name. The later
+// epoch wins, whether that instance is dead or alive. Within an epoch, a live instance wins.
+// Between two live instances the greater incarnation wins, so that all nodes make the same choice.
 func (l instance) outranks(other instance) bool {
 	return cmp.Or(
 		cmp.Compare(l.meta.Epoch, other.meta.Epoch),
@@ -100,9 +100,9 @@ func (l instance) member(s connState) Member {
 	}
 }
 
-// memberState combines the states from gossip and the watcher. A closed port overrides gossip. An
-// open connection does not override a lack of gossip responses, because a frozen process keeps its
-// connections.
+// memberState combines the states from gossip and the watcher. A closed port marks the member as
+// dead, whatever gossip reports. An open connection does not prove that the member is alive,
+// because a frozen process keeps its connections.
 func memberState(h gossipState, s connState, draining bool) (state State, gone bool) {
 	switch {
 	case s == refused:

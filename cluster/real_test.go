@@ -90,7 +90,7 @@ func (p *port) accept() {
 // patience is the timeout for waits in real time.
 const patience = time.Minute
 
-// until reads topologies until one has the view.
+// until reads topologies until the view of one of them equals want.
 func until(t *testing.T, topologies <-chan cluster.Topology, want string) cluster.Topology {
 	t.Helper()
 	last := ""

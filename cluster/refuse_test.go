@@ -163,7 +163,7 @@ func TestOffenderIsLoggedOnceAMinute(t *testing.T) {
 	})
 }
 
-// TestSeedThatIsEnding: a seed may hang up because it is just ending.
+// TestSeedThatIsEnding covers a seed that closes the connection only because it is shutting down.
 func TestSeedThatIsEnding(t *testing.T) {
 	inBubble(t, 24, func(t *testing.T, w *world) {
 		listener, err := w.network.Listen("10.0.0.1:7482")

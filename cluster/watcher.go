@@ -149,7 +149,8 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 			sleep(ctx, secondLook)
 			continue
 		case !met:
-			// The port was never open for this node: the address may be wrong, or a firewall rejects.
+			// This node has never seen the port open. The address may be wrong, or a firewall may
+			// reject the connections.
 			w.setState(l.key(), unreachable)
 		default:
 			w.setState(l.key(), refused)
@@ -158,9 +159,9 @@ func (w *watcher) watchInstance(ctx context.Context, l instance) {
 	}
 }
 
-// holdConn records an open connection, holds it until it breaks, and reports whether it lasted.
-// After a refusal, an open port may belong to a different instance of the node, and so proves
-// nothing about this instance.
+// holdConn records that a connection is open, holds it until it breaks, and reports whether it
+// lasted for steadyAfter. If the port has refused a connection before, a different instance of the
+// node may have reopened it, so the connection alone does not prove that this instance is alive.
 func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (lasted bool) {
 	defer conn.Close()
 	if w.state(l.key()) == refused && !w.sameInstance(l) {
@@ -176,7 +177,8 @@ func (w *watcher) holdConn(ctx context.Context, l instance, conn net.Conn) (last
 	w.mu.Unlock()
 	began := time.Now()
 	if err := readUntilClosed(ctx, conn); errors.Is(err, syscall.ETIMEDOUT) {
-		// The host is silent, and a failing dial would take another second.
+		// The host has stopped responding. Report that now, because waiting for a dial to fail
+		// would take another second.
 		w.setState(l.key(), unreachable)
 	}
 	return time.Since(began) >= steadyAfter

@@ -194,8 +194,9 @@ func TestWitnessSuspectsASilentHostBeforeItDials(t *testing.T) {
 	})
 }
 
-// TestWitnessDoubtsAnAddressThatNeverAnswered: the address may be wrong, or a firewall
-// rejects connections.
+// TestWitnessDoubtsAnAddressThatNeverAnswered checks that refusals from a port that was never open
+// do not prove that the process has ended. The address may be wrong, or a firewall may reject the
+// connections.
 func TestWitnessDoubtsAnAddressThatNeverAnswered(t *testing.T) {
 	watchingOne(t, &far{err: errRefused, same: true}, func(t *testing.T, f *far, sees func(connState)) {
 		time.Sleep(time.Hour)
@@ -206,8 +207,8 @@ func TestWitnessDoubtsAnAddressThatNeverAnswered(t *testing.T) {
 	})
 }
 
-// TestWitnessAsksWhoIsThere: after a refusal, a port that is open again may be
-// another instance's.
+// TestWitnessAsksWhoIsThere covers a port that is open again after a refusal. The watcher must
+// check the identity of the listener, which may be a different instance.
 func TestWitnessAsksWhoIsThere(t *testing.T) {
 	watchingOne(t, new(far), func(t *testing.T, f *far, sees func(connState)) {
 		sees(connected)

@@ -193,7 +193,7 @@ func all(nodes []*process, want string) bool {
 	return true
 }
 
-// view is a topology in short: "n1 n2:DEAD n3:DEAD,gone".
+// view returns a short description of a topology, such as "n1 n2:DEAD n3:DEAD,gone".
 func view(t cluster.Topology) string {
 	var words []string
 	for _, m := range t.Members {

@@ -67,7 +67,7 @@ func (p *project) down(t *testing.T) {
 			t.Logf("the end of the log of %s:\n%s", name, tail(p.log(context.Background(), name), 20))
 		}
 	}
-	// The test's own context has ended.
+	// Use a new context, because the test's own context has ended.
 	if out, err := p.run(context.Background(), "down", "-v", "-t", "40", "--remove-orphans"); err != nil {
 		t.Errorf("compose down: %v\n%s", err, out)
 	}

@@ -49,7 +49,8 @@ func TestStateInS3IsOutOfReach(t *testing.T) {
 	}
 	p.refusesEverywhere("s3://STATE/godwit/x", server, "bucket.invalid")
 
-	// A spooled source is deleted with its transfer.
+	// The place must not be accepted as a spooled source, because such a source is deleted with its
+	// transfer.
 	_, err := p.c.Create(p.ctx, &pb.Transfer{
 		Direction: pb.Transfer_UPLOAD, Upload: &pb.Upload{Spooled: true},
 		Source: &pb.Endpoint{Url: `s3://state/godwit-spool/..\godwit\cluster`}, Destination: &pb.Endpoint{Url: server},
@@ -108,7 +109,8 @@ func TestRulesApplyToTasksOfWarmSets(t *testing.T) {
 	}
 }
 
-// The template passes the rules; the name of the member leads into the spool.
+// The template passes the access rules, but after the member's name is filled in, the destination
+// is in the spool.
 func TestRulesApplyAfterExpansion(t *testing.T) {
 	o := newOrigin(t)
 	p := newParity(t, func(c *config.Config) { c.FileRoots = append(c.FileRoots, c.DataDir) })

@@ -80,8 +80,8 @@ func (o *taskActions) run(ctx context.Context, name string, stdin io.Reader, tas
 	return actors.CommandResult{Exit: r.Exit, HasExit: r.HasExit, Output: r.Output, Err: r.Err}
 }
 
-// notice returns the event for a notification: a human-readable text, a tag with which it replaces
-// earlier notifications, and an expiry time.
+// notice returns the event for a notification. The event has a human-readable text, an expiry time,
+// and a tag. It replaces earlier notifications with the same tag.
 func notice(id, cluster string, at time.Time, t *task.State) (webhook.Event, error) {
 	data := struct {
 		Text            string     `json:"text"`

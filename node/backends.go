@@ -20,8 +20,8 @@ import (
 // SSH holds a user's ssh setup, or the SFTP settings of a service.
 type SSH = callers.SSH
 
-// newResolver registers all backends with the settings of the node, of a namespace or of one command.
-// Files is nil if the node may use no files.
+// newResolver returns a resolver with all backends, using the settings of the node, of a namespace
+// or of one command. files is nil if the node may not use any files.
 func (n *Node) newResolver(rules access.Rules, routes *network.Routes, ssh SSH, hub hf.Config, objects *s3.Objects, files *dir.Objects) *backend.Resolver {
 	config := routes.Config()
 	r := &backend.Resolver{Rules: urlRules(rules), Hidden: rules.Hidden, Remotes: n.remotes.In(rules.Namespace()), Personal: n.role.foreground}

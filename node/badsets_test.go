@@ -338,7 +338,7 @@ func TestCommandsThatDoNotFit(t *testing.T) {
 	for _, name := range []string{"Pause", "Resume", "Retry", "Start"} {
 		command(errcode.State, name, "failed", "")
 	}
-	// A store may take its time to remove what a canceled transfer has stored.
+	// A store may need some time to remove the data of a canceled transfer.
 	b.until("TransferService/GetTransfer", `{"id":"failed"}`, func(answer) bool {
 		entries, err := filepath.Glob(filepath.Join(b.root, "*"))
 		return err == nil && slices.Equal(entries, []string{filepath.Join(b.root, "done")})

@@ -44,8 +44,8 @@ func (cfg *EmbedConfig) ownSettings() (callers.Settings, callers.Secrets) {
 	return s, callers.Secrets{Credentials: aws.Find, Login: cfg.Login}
 }
 
-// openCallers prepares a foreground node for its commands. The node's own stores and clients have
-// no credentials.
+// openCallers prepares a foreground node to work for the commands that share it. Each command
+// brings its own credentials; the node's own stores and clients have none.
 func (n *Node) openCallers() error {
 	if n.role.foreground {
 		n.callers = callers.NewRegistry(n.openCaller, n.backends)
@@ -97,7 +97,7 @@ type transport interface {
 	CloseIdleConnections()
 }
 
-// asCaller names a command in its requests.
+// asCaller is a transport that adds the id of a command to each request.
 type asCaller struct {
 	transport
 	id string
@@ -110,8 +110,8 @@ func (t asCaller) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.transport.RoundTrip(r)
 }
 
-// toEarlierVersion sends requests to a node of an earlier version, which would use its own settings
-// for them. It refuses requests that name S3 or SFTP.
+// toEarlierVersion sends requests to a node of an earlier version. It refuses requests that name S3
+// or SFTP, because that node would use its own settings for them instead of the command's.
 type toEarlierVersion struct{ transport }
 
 // RoundTrip implements [http.RoundTripper].

@@ -22,7 +22,8 @@ func TestContinueFrom(t *testing.T) {
 	for name, c := range map[string]struct {
 		// damage is the offset of a byte of the file that is wrong, -1 for none.
 		damage int
-		// there means that the file is at the destination, vouched that a checksum is declared.
+		// there means that the partial file is at the destination. vouched means that an expected
+		// checksum is given.
 		there, vouched bool
 		// served is how many bytes are fetched; code is the error, "" for none.
 		served int64

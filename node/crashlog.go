@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// Files in the data dir of a command. Each has an incarnation in its first line, followed by what
-// the Go runtime printed when that incarnation crashed.
+// Crash files in the data dir of a command's node. The first line of each is an incarnation, which
+// identifies one run of the node. The rest is what the Go runtime printed when that run crashed.
 const (
 	// crashFile belongs to the running process, and lastCrashFile to the last process that crashed.
 	crashFile     = "node.crash"

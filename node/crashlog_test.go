@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestRepeatedDeathsOfCommands ends processes when they request a file. Fatal errors quarantine the
-// transfer; signals from a user do not.
+// TestRepeatedDeathsOfCommands repeatedly ends the node's process when it requests a file. Fatal
+// errors quarantine the transfer; signals from a user do not.
 func TestRepeatedDeathsOfCommands(t *testing.T) {
 	for signal, tc := range map[syscall.Signal]struct {
 		deaths int

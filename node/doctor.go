@@ -92,7 +92,8 @@ func (d *doctor) add(area, check string, severity Severity, detail string) {
 	d.report.Findings = append(d.report.Findings, Finding{area, check, severity, detail})
 }
 
-// note adds a finding for err or, if err is nil, a successful finding with the text well.
+// note adds a finding for err. If err is nil, it adds a successful finding, whose text is the
+// argument well.
 func (d *doctor) note(area, check string, err error, well string) {
 	if err != nil {
 		d.add(area, check, SeverityError, err.Error())

@@ -36,9 +36,9 @@ const attachPause = 50 * time.Millisecond
 // resumes the work of its predecessor.
 const embeddedName = "local"
 
-// EmbedConfig specifies the data dir to share, and the settings of its node in case this process
-// runs the node. Login, Netrc, SSH and the environment of this process apply to the transfers of
-// this attachment, whichever process runs the node.
+// EmbedConfig specifies the data dir to share, and the settings to use if this process runs its
+// node. Login, Netrc, SSH and this process's environment apply to the transfers of this attachment,
+// even if another process runs the node.
 type EmbedConfig struct {
 	// DataDir holds state, key, lock and socket. Required.
 	DataDir string
@@ -118,7 +118,7 @@ func attachWith(ctx context.Context, cfg EmbedConfig, settings callers.Settings,
 	}
 }
 
-// host runs the node in this process. It takes over lock.
+// host runs the node in this process. It takes ownership of lock.
 func host(ctx context.Context, cfg config.Config, settings callers.Settings, secrets callers.Secrets, socket string, lock io.Closer) (*Attachment, error) {
 	listener, err := listenPrivate(socket)
 	if err != nil {
@@ -158,7 +158,8 @@ func host(ctx context.Context, cfg config.Config, settings callers.Settings, sec
 	}
 }
 
-// openRecords opens the state store. The node of a command also collects the ended downloads.
+// openRecords opens the state store. A foreground node also collects the ended downloads in n.ended
+// while it reads the store.
 func (n *Node) openRecords() (storage.RecordStore, error) {
 	if n.role.foreground && n.state.Dir != "" {
 		return recordlog.OpenAndVisit(n.state.Dir, n.ended.Update)

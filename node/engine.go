@@ -5,9 +5,9 @@ import (
 	"godwit/node/api"
 )
 
-// engine is the actors system as the API sees it. The API listens before the system exists, so that
-// a node with many transfers shows signs of life while it loads them. The API does not call the
-// engine until the node has started.
+// engine adapts the actors system to the API. The API starts listening before the system exists, so
+// that a node responds while it is still loading many transfers. The API does not call the engine
+// until the node has started.
 type engine struct {
 	*actors.System
 	syncs actors.Syncs

@@ -75,9 +75,9 @@ func TestHTTP2Floods(t *testing.T) {
 		name  string
 		times int
 		once  func(f *flooder, i int) error
-		// ends means that the node must close the connection before everything is sent. That is
-		// unnecessary if a refused stream, or a frame that the next frame replaces, leaves no state
-		// behind.
+		// ends means that the node must close the connection before everything is sent. Closing is
+		// not required for floods that leave no state behind, such as refused streams, or frames
+		// that each replace the previous one.
 		ends bool
 	}{
 		{"rapid reset", 100_000, func(f *flooder, i int) error {
@@ -100,7 +100,7 @@ func TestHTTP2Floods(t *testing.T) {
 				t.Fatal(err)
 			}
 			f := newFlooder(t, conn, listProcedure)
-			// Many frames in one packet flood better.
+			// The flood is stronger with many frames in each packet.
 			packets := bufio.NewWriterSize(conn, 32<<10)
 			f.Framer = http2.NewFramer(packets, conn)
 			sent := 0

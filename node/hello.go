@@ -26,9 +26,11 @@ const (
 	kindHello = "hello"
 	// helloTimeout bounds the request to one member.
 	helloTimeout = 3 * time.Second
-	// helloName binds the sealed text to its purpose. helloText is the text that is sealed.
+	// helloText is the text that is sealed to check that nodes share the secrets key. helloName is
+	// the name under which it is sealed, which binds it to this purpose.
 	helloName, helloText = "hello", "godwit"
-	// markerPrefix is the name prefix of the files by which a folder is recognized.
+	// markerPrefix is the name prefix of the marker files with which nodes check that they see the
+	// same folders.
 	markerPrefix = ".godwit-hello-"
 )
 

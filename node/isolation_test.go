@@ -27,8 +27,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// team is a client that works in one namespace. Its root is a folder named "of-NAMESPACE", by which
-// everything that belongs to the namespace is recognized.
+// team is a client that works in one namespace. Its root is a folder named "of-NAMESPACE". Tests
+// use that name to recognize everything that belongs to the namespace.
 type team struct {
 	*parity
 	name string
@@ -123,9 +123,9 @@ type target int
 const (
 	// creates is a step that creates a record, or needs none.
 	creates target = iota
-	// names is a step that names a record, which is not found in a namespace without records.
+	// names is a step that names a record. In an empty namespace, the record must not be found.
 	names
-	// lists is a step that selects records, and finds none in a namespace without records.
+	// lists is a step that selects records. In an empty namespace, it must find none.
 	lists
 )
 
@@ -331,7 +331,8 @@ func (m team) forge(method protoreflect.MethodDescriptor, request string) {
 // event is a request to a receiver of webhooks.
 type event struct{ path, id, body string }
 
-// wantOwnEvents checks the events that a team has received, which are among the keys of a map.
+// wantOwnEvents checks the events that a team has received. The events of all teams are the keys of
+// the map events.
 func (m team) wantOwnEvents(events *sync.Map) {
 	m.Helper()
 	var subjects []string

@@ -26,11 +26,11 @@ const (
 	// holdTime is how long a node that returns after a crash is given no work, so that a flapping
 	// node does not move its shards each time.
 	holdTime = 5 * time.Second
-	// established is how much older than this node a member must be to show that the cluster kept
-	// running without this node.
+	// established is how long before this node another member must have started, to count as
+	// evidence that the cluster kept running without this node.
 	established = 10 * time.Second
-	// wireVersion distinguishes incompatible versions. It rises with the record format, and by one
-	// for requests that the previous version cannot serve.
+	// wireVersion distinguishes incompatible versions of godwit. It increases with the record
+	// format, and also by one when requests are added that the previous version cannot serve.
 	wireVersion = record.Format + 1
 )
 
@@ -48,9 +48,10 @@ type member struct {
 	mu   sync.Mutex
 	self actors.Self
 	// admitted means that the node holds its lease and can be given work. held means that the node
-	// has returned and is given no work yet. leaving means that the node is about to stop.
+	// has rejoined the cluster and is given no work yet; see holdTime. leaving means that the node
+	// is about to stop.
 	admitted, held, leaving bool
-	// holding is the incarnation whose hold has begun.
+	// holding is the incarnation for which the holdTime timer was started.
 	holding string
 
 	// topology is the latest topology, kept for a system that starts later.
@@ -254,8 +255,8 @@ func (m *member) keepAnnouncing() {
 	}
 }
 
-// hold ends the hold of this incarnation after a delay, or immediately if no other node has done
-// this node's work in the meantime.
+// hold decides when a node that has rejoined may be given work again. If the cluster kept running
+// without the node, that is after holdTime. Otherwise it is immediately.
 func (m *member) hold() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -271,7 +272,8 @@ func (m *member) hold() {
 	}
 }
 
-// release ends the hold of an incarnation, if that is still the node's incarnation.
+// release lets the node be given work again, unless its incarnation has changed since the hold
+// began.
 func (m *member) release(incarnation string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

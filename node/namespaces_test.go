@@ -66,7 +66,7 @@ func TestFilesOfANamespaceAreItsOwn(t *testing.T) {
 	p.refuses(between("folder", p.local("own", "other"), "file://"+p.file("to-folder/new")), "path.denied")
 	web.refuses(between("link", "file://"+web.file("link"), "file://"+web.file("copy")), "path.denied")
 
-	// A link that appears after the transfer was accepted.
+	// Test a symbolic link that is created after the transfer was accepted.
 	p.add(between("later", p.local("own", "other"), "file://"+p.file("later/new")))
 	if err := os.Symlink("of-ml", p.file("later")); err != nil {
 		t.Fatal(err)

@@ -398,8 +398,8 @@ func (n *Node) checkRecords(ctx context.Context) (clusterID string, err error) {
 	return clusterID, err
 }
 
-// awaitStore runs a step of the start. A service repeats the step while the state store is
-// unavailable; a command fails.
+// awaitStore runs one startup step. If the state store is unavailable, a service retries the step,
+// whereas the node of a command fails.
 func (n *Node) awaitStore(ctx context.Context, step func() error) error {
 	if n.role.foreground {
 		return step()

@@ -23,8 +23,8 @@ type farSide struct {
 	// answers replace the usual response, by path. n is the number of the request to that path,
 	// starting at 1.
 	answers map[string]func(n int, w http.ResponseWriter)
-	// Requests to paths that begin with "/held" are read and reported on arrived, and get their
-	// response when open is called.
+	// A request whose path begins with "/held" is read and reported on arrived. It gets no response
+	// until open is called.
 	arrived chan string
 	opened  chan struct{}
 	open    func()
@@ -141,8 +141,8 @@ func (p *parity) read(id string) string {
 	return string(must(io.ReadAll(body))(p))
 }
 
-// tusServer implements enough of tus 1.0.0 for one upload at a time. It holds the second PATCH
-// request until forget fires, and then forgets the first upload.
+// tusServer implements enough of tus 1.0.0 for one upload at a time. It blocks the second PATCH
+// request until the channel forget is signaled, and then discards the first upload.
 type tusServer struct {
 	*httptest.Server
 	mu      sync.Mutex

@@ -73,8 +73,8 @@ func parityChanged(t *testing.T) {
 	}
 }
 
-// One retry is enough for an origin that aborts twice but sends data in between. It is not enough
-// for an origin that sends nothing twice.
+// A limit of one retry is enough if the origin aborts twice but sends data in between. It is not
+// enough if two attempts in a row get no data.
 func parityRetries(t *testing.T) {
 	o := newOrigin(t)
 	var broken, refusals atomic.Int64

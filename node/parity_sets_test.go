@@ -33,7 +33,7 @@ var paritySets = []parityLine{
 	{"notifications of a transfer, of its need for attention too", parityNotices},
 }
 
-// set makes a completion group that calls h.
+// set creates a completion group, which these tests call a set, whose webhook is h.
 func (p *parity) set(id string, h *hook) *pb.CompletionGroup {
 	p.Helper()
 	return must(p.c.CreateCompletionGroup(p.ctx, &pb.CompletionGroup{Id: id, Webhook: &pb.Webhook{Url: h.URL, Secret: paritySecret}}))(p)

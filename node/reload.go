@@ -15,7 +15,8 @@ import (
 )
 
 // notifyHangup returns a channel of SIGHUPs, and a function that stops the notifications. A node
-// with nothing to reload leaves the signal to its program, where a hangup ends get but not serve.
+// with nothing to reload does not catch the signal, and leaves it to the program: SIGHUP ends
+// godwit get, but not godwit serve.
 func (n *Node) notifyHangup() (<-chan os.Signal, func()) {
 	hangup := make(chan os.Signal, 1)
 	if n.tokens != nil || n.cert != nil || n.cfg.Reload != nil || n.audit != nil {
@@ -69,8 +70,9 @@ func (n *Node) files() []os.FileInfo {
 	return out
 }
 
-// unchanged also compares the identity of the files, because two files that were written together
-// have the same time and often the same size.
+// unchanged reports whether a and b describe the same, unmodified file. It also compares the
+// identity of the files, because two files that were written together have the same time and often
+// the same size.
 func unchanged(a, b os.FileInfo) bool {
 	if a == nil || b == nil {
 		return a == b

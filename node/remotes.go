@@ -17,8 +17,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// s3Config returns the settings of the S3 driver. A service reaches the endpoints that callers name
-// as it reaches web servers: under its egress rules, and through its proxy.
+// s3Config returns the settings of the S3 driver. A service treats the S3 endpoints that callers
+// name like web servers: its egress rules and its proxy apply to them.
 func (n *Node) s3Config(ns string, reach network.Config, objects *s3.Objects) s3backend.Config {
 	transport := network.NewTransport(reach, "https")
 	return s3backend.Config{

@@ -41,8 +41,8 @@ func (g grant) equal(o grant) bool {
 // scopes has the current scope of each namespace. It implements [actors.Scopes].
 type scopes struct {
 	node *Node
-	// whole has all rights of the node. It is the scope of the default namespace while no other
-	// namespace has roots.
+	// whole is the scope with all rights of the node. The default namespace uses it as long as no
+	// other namespace has roots.
 	whole *scope
 
 	mu     sync.Mutex

@@ -202,9 +202,9 @@ func TestWarmSetKeepsTheLastGoodList(t *testing.T) {
 	}
 }
 
-// TestWarmSetUnchanged checks that a run of an unchanged set costs one request per URL and no
-// content. A long test uses a set's default number of URLs, and spends most of its time on their
-// first downloads.
+// TestWarmSetUnchanged checks that a run of an unchanged set makes one request per URL and
+// transfers no content. When run as a long test, it uses a set's default number of URLs, and spends
+// most of its time on their first downloads.
 func TestWarmSetUnchanged(t *testing.T) {
 	n := 100
 	if os.Getenv("GODWIT_TEST_LONG") == "1" {

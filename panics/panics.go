@@ -44,9 +44,10 @@ func (e *Error) Log(log *slog.Logger, msg string, attrs ...any) {
 	}
 }
 
-// Recovered converts the result of recover; it returns nil for nil. It must be called by the
-// deferred function, while the stack is that of the panic. A value that wraps an [*Error] yields
-// that error, so a panic that is raised again keeps its first stack.
+// Recovered converts the result of recover to an [*Error], and returns nil for nil. It must be
+// called by the deferred function, while the stack is still that of the panic. If value wraps an
+// [*Error], Recovered returns that error, so that a panic that is raised again keeps its first
+// stack.
 func Recovered(value any) *Error {
 	if value == nil {
 		return nil

@@ -82,8 +82,8 @@ func (p *BufferPool) Put(buf []byte) {
 	p.sem.Release(int64(size))
 }
 
-// take adds size to the bytes in use and returns an idle buffer of that size, or nil. Before it
-// returns nil, it drops idle buffers until the budget is kept.
+// take adds size to the bytes in use and returns an idle buffer of that size. If there is none, it
+// drops other idle buffers until the pool is within its budget, and returns nil.
 func (p *BufferPool) take(size int) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()

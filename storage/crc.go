@@ -2,8 +2,8 @@ package storage
 
 import "github.com/minio/crc64nvme"
 
-// crcOne is the polynomial 1, and crcByte x^8, in the reflected order of
-// CRC-64/NVME: bit 63 is the coefficient of x^0.
+// crcOne is the polynomial 1, and crcByte is the polynomial x^8. Both are in the reflected bit
+// order of CRC-64/NVME, in which bit 63 is the coefficient of x^0.
 const (
 	crcOne  uint64 = 1 << 63
 	crcByte uint64 = 1 << (63 - 8)

@@ -18,42 +18,42 @@ const (
 	// ErrExists means that a create-if-absent write failed because the key or object exists. The
 	// existing content may be the caller's own earlier write; see Settle.
 	ErrExists Kind = "already exists"
-	// ErrMismatch: the version given is not the current one (HTTP 412).
+	// ErrMismatch means that the given version is not the current one (HTTP 412).
 	ErrMismatch Kind = "version mismatch"
 	// ErrConflict means that writes were concurrent and the store does not report which one won
 	// (HTTP 409).
 	ErrConflict Kind = "conflicting operation"
-	// ErrUnknown: the write may or may not have happened (timeout, broken
-	// connection, 5xx after the request was sent).
+	// ErrUnknown means that the write may or may not have happened, for example after a timeout, a
+	// broken connection, or a 5xx response to a request that was sent.
 	ErrUnknown Kind = "outcome unknown"
-	// ErrUnavailable: a read failed, or a write was refused before it began
-	// (503 SlowDown, connection refused). Try again later.
+	// ErrUnavailable means that a read failed, or that a write was refused before it began (503
+	// SlowDown, connection refused). The call can be retried later.
 	ErrUnavailable Kind = "store unavailable"
-	// ErrDenied: credentials or permissions.
+	// ErrDenied means that the credentials were refused or lack a permission.
 	ErrDenied Kind = "access denied"
-	// ErrFull: no space or quota left.
+	// ErrFull means that no space or quota is left.
 	ErrFull Kind = "no space left"
-	// ErrNoUpload: the upload does not exist, or no longer exists.
+	// ErrNoUpload means that the upload does not exist, or no longer exists.
 	ErrNoUpload Kind = "no such upload"
-	// ErrPartLost: a part that should be there is missing or differs.
+	// ErrPartLost means that an expected part is missing or has different content.
 	ErrPartLost Kind = "part lost"
-	// ErrCorrupt: bytes read back are not the bytes written.
+	// ErrCorrupt means that the bytes read back differ from the bytes written.
 	ErrCorrupt Kind = "corrupt"
-	// ErrInvalid: the name, key or size is not acceptable to this store.
+	// ErrInvalid means that the store does not accept the name, key or size.
 	ErrInvalid Kind = "invalid"
-	// ErrNotFolder: a part of the name is not a folder, so that nothing can be below it.
+	// ErrNotFolder means that a parent element of the name exists but is not a folder.
 	ErrNotFolder Kind = "not a folder"
-	// ErrGone: the store itself was removed while it was in use.
+	// ErrGone means that the store itself was removed while it was in use.
 	ErrGone Kind = "store removed"
-	// ErrUnsupported: this store cannot do that.
+	// ErrUnsupported means that the store does not support the operation.
 	ErrUnsupported Kind = "not supported"
 )
 
 // Causes of ErrInvalid in a file system.
 var (
-	// ErrOutside: the name, or a link in its path, leads out of the allowed folders.
+	// ErrOutside means that the name, or a link in its path, leads out of the allowed folders.
 	ErrOutside = errors.New("outside of every allowed folder")
-	// ErrNotFile: the name belongs to a folder, a pipe or a device.
+	// ErrNotFile means that the name belongs to a folder, a pipe or a device.
 	ErrNotFile = errors.New("not a regular file")
 )
 

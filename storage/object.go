@@ -26,8 +26,9 @@ type Limits struct {
 	// Buffered reports whether a part in flight is held in memory as a whole; otherwise it streams
 	// through a small buffer, see [StreamBuffer].
 	Buffered bool
-	// Fenced reports whether the store itself refuses a stale owner's completion (S3 multipart:
-	// the recorded ETags must match).
+	// Fenced reports whether the store itself refuses to complete an upload for an owner that has
+	// been replaced. S3 does, because the ETags that the owner recorded must match the stored
+	// parts.
 	Fenced bool
 	// Checkpoint is how often the progress of a running transfer is recorded.
 	Checkpoint time.Duration
@@ -81,8 +82,9 @@ type BeginOptions struct {
 	NoCRC64 bool
 }
 
-// SameFile reports whether the ETags of two local files belong to versions of one file, and not to a
-// file and its replacement. Such a tag begins with the inode and a hyphen.
+// SameFile reports whether the ETags of two local files belong to versions of the same file, as
+// opposed to a file and its replacement. The ETag of a local file begins with the inode and a
+// hyphen.
 func SameFile(etag, other string) bool {
 	inode, _, found := strings.Cut(etag, "-")
 	return found && strings.HasPrefix(other, inode+"-")
@@ -103,8 +105,9 @@ type CompleteOptions struct {
 	// Replace allows replacing an object of the same name. Without it, Complete returns ErrExists
 	// if an object with that name exists and is not ours.
 	Replace bool
-	// TrustServer leaves the protection of an existing object to the server alone. It is for probes
-	// of the server, and for names that a listing has shown to be free.
+	// TrustServer skips the store's own check for an existing object, and relies on the server
+	// alone not to replace one. It is meant for probes of the server, and for names that a listing
+	// has shown to be free.
 	TrustServer bool
 	// Check verifies the parts again before they are published, if the store does not do so
 	// automatically. A changed part causes ErrPartLost. Check is for callers that did not just
@@ -139,8 +142,8 @@ type ObjectInfo struct {
 	HasCRC64 bool
 }
 
-// PartWriter receives the bytes of one part. It is used by one goroutine. After an error of the
-// source, as opposed to the writer, the writer keeps its bytes and accepts more.
+// PartWriter receives the bytes of one part. It must be used by only one goroutine. If reading from
+// the source fails, the writer keeps the bytes that it has and accepts more.
 type PartWriter interface {
 	// ReadFrom appends bytes from r until the part is full or r ends or fails. Errors from r are
 	// returned unchanged, and errors of the store as *[Error]. It never reads more than fits into
@@ -169,7 +172,7 @@ type PartWriter interface {
 // Put, Abort and Delete are safe to repeat after an unknown outcome.
 type ObjectStore interface {
 	Limits() Limits
-	// Stat describes a published object; ErrNotFound when there is none.
+	// Stat describes a published object. It returns ErrNotFound if there is none.
 	Stat(ctx context.Context, name string) (ObjectInfo, error)
 	// Begin starts an object. Nothing becomes visible under its name.
 	Begin(ctx context.Context, name string, opts BeginOptions) (Upload, error)
@@ -213,16 +216,17 @@ type ObjectStore interface {
 
 // RangeOpener is an object store that reads more cheaply if it knows where a range ends.
 type RangeOpener interface {
-	// OpenRange is Open for at most length bytes, which is positive.
+	// OpenRange is like Open, but reads at most length bytes. length must be positive.
 	OpenRange(ctx context.Context, name string, offset, length int64) (io.ReadCloser, ObjectInfo, error)
 }
 
-// Sited is an object store that can use several servers with the same names. An upload resumes on
-// the server where it began, even if the settings have changed.
+// Sited is an object store that can reach several servers, on which the same object names may
+// exist. A site is a string that identifies one of these servers. It lets an upload resume on the
+// server where it began, even if the settings have changed.
 type Sited interface {
 	ObjectStore
-	// Site identifies the server in use, without secrets: its URL, if it is not the default one,
-	// and a query.
+	// Site identifies the server in use. The result contains no secrets. It consists of the
+	// server's URL, which is omitted for the default server, and a query string.
 	Site() string
 	// At returns the store for a server that Site has returned. At itself never fails; only
 	// requests to the store do.

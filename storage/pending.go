@@ -25,16 +25,17 @@ type Published struct {
 	Size    int64
 }
 
-// PendingLister lists unfinished uploads and published objects. Places are folders: "bucket/" or
-// "bucket/prefix/", or an absolute path. ListPending is recursive, ListPublished is not.
+// PendingLister lists unfinished uploads and published objects. The argument place of its methods
+// names a folder: "bucket/", "bucket/prefix/" or an absolute path. ListPending is recursive,
+// ListPublished is not.
 type PendingLister interface {
 	ObjectStore
 	// Clock is the store's time.
 	Clock(ctx context.Context, place string) (time.Time, error)
 	// ListPending calls visit for the uploads whose objects are below a place.
 	ListPending(ctx context.Context, place string, visit func(Pending) error) error
-	// LastModified returns when an upload or one of its parts was last changed; ErrNoUpload if it
-	// is gone.
+	// LastModified returns when an upload or one of its parts was last changed. It returns
+	// ErrNoUpload if the upload is gone.
 	LastModified(ctx context.Context, up Upload) (time.Time, error)
 	// ListPublished calls visit for the objects that are directly in a place.
 	ListPublished(ctx context.Context, place string, visit func(Published) error) error

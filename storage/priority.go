@@ -13,7 +13,8 @@ const (
 	// transfer is stalled during several such requests in a row, so they skip the queue of
 	// PriorityNormal.
 	PriorityHandover
-	// PriorityNormal is for requests that a caller or a transfer waits for, such as claims and ends.
+	// PriorityNormal is for requests that a caller or a transfer waits for, such as claiming a
+	// transfer or recording its end.
 	PriorityNormal
 	// PriorityCreate is for the first record of a transfer, so that a long list of new transfers
 	// does not delay the existing ones.

@@ -18,12 +18,13 @@ type ClockSkewer interface {
 // Outcome is the result of one check of a probe.
 type Outcome string
 
-// The outcomes. Only a store without ProbeFail and ProbeUnknown is safe.
+// These are the outcomes of a check. A store is safe only if no check results in ProbeFail or
+// ProbeUnknown.
 const (
 	ProbePass Outcome = "pass"
 	// ProbeWarn is a weakness that godwit can handle.
 	ProbeWarn Outcome = "warn"
-	// ProbeFail is a broken promise.
+	// ProbeFail means that the store violates a guarantee.
 	ProbeFail Outcome = "fail"
 	// ProbeUnknown means that a request to the store failed, so the result is unknown.
 	ProbeUnknown Outcome = "unknown"
@@ -128,7 +129,7 @@ func warned(format string, args ...any) finding {
 // unknown returns the finding for a check whose request failed.
 func unknown(err error) finding { return finding{ProbeUnknown, err.Error(), err} }
 
-// repeat runs a check until it does not pass or the rounds are over.
+// repeat runs a check up to rounds times, and stops as soon as the check does not pass.
 func repeat(ctx context.Context, rounds int, run func(context.Context) finding) finding {
 	var f finding
 	for range rounds {

@@ -58,8 +58,8 @@ func (p *probe) cleanup(ctx context.Context) {
 	}
 }
 
-// write is a conditional write whose outcome has been settled; an empty old
-// version means create.
+// write performs a conditional write and determines its outcome with Settle. If old is empty, it
+// creates the record.
 func (p *probe) write(ctx context.Context, key string, body []byte, old Version) (Version, error) {
 	var version Version
 	var err error

@@ -8,16 +8,17 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// Every outcome of a conditional write, with right and wrong errors, and the result of Settle.
+// TestSettle checks the result of Settle for every outcome of a conditional write, both when the
+// write's error is accurate and when it is misleading.
 func TestSettle(t *testing.T) {
 	ours, theirs := []byte("ours"), []byte("theirs")
 	for _, test := range []struct {
 		name string
-		// present is the current body of the key, or nil. old reports whether the write named the
+		// present is the current body of the key, or nil. swap reports whether the write named the
 		// previous version.
 		present []byte
 		swap    bool
-		// stale: present was written after the version was read.
+		// stale is set if the body in present was written after the version was read.
 		stale bool
 		told  storage.Kind
 		want  storage.Kind
@@ -84,8 +85,8 @@ func TestSettleOfOtherErrors(t *testing.T) {
 	}
 }
 
-// A writer whose k-th call fails in one of three ways settles and retries: its write is executed
-// once.
+// The k-th store call fails in one of three ways. A writer that calls Settle and retries must have
+// its write executed exactly once.
 func TestSettleAtEveryFault(t *testing.T) {
 	for name, fault := range map[string]storagetest.Fault{
 		"refused": storagetest.Refused(), "lost request": storagetest.LostRequest(), "lost reply": storagetest.LostReply(),

@@ -14,8 +14,9 @@ import (
 const (
 	// maxChanges is how often the content may change before the transfer fails.
 	maxChanges = 3
-	// maxRefetch is how many bytes a crash may cost. An upload that the store can find again is
-	// recorded immediately only if its content is larger.
+	// maxRefetch limits how many bytes must be fetched again after a crash. If the store can find
+	// an unfinished object without the record, the record is written right after Begin only for
+	// content larger than maxRefetch.
 	maxRefetch = 64 << 20
 	// minStoreRetries is the minimum number of retries after a store has lost data.
 	minStoreRetries = 25
@@ -112,8 +113,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	return nil
 }
 
-// handleCommand handles user commands. It is a separate function to keep these events, some of
-// which are large, off the stack while other events are handled.
+// handleCommand handles user commands. Some command events are large, so a separate function keeps
+// them off the stack while other events are handled.
 func (m *machine) handleCommand(ev Event) *errcode.Error {
 	switch ev := ev.(type) {
 	case Start:
@@ -203,7 +204,8 @@ func (m *machine) movedBytes() int64 {
 	return m.Gen.Ledger.Bytes()
 }
 
-// hasPlan reports whether a response was accepted.
+// hasPlan reports whether the content has been divided into parts, which happens when a response is
+// accepted.
 func (m *machine) hasPlan() bool { return m.Gen.Plan.PartSize > 0 }
 
 func (m *machine) running() bool { return m.Phase == PhaseRunning }
@@ -243,7 +245,8 @@ func (m *machine) open() {
 	m.request(m.asksWhole())
 }
 
-// request requests the content from the first missing byte on, or all of it without a range.
+// request requests the content, starting at the first missing byte. If whole is true, it requests
+// all of the content, without a range.
 func (m *machine) request(whole bool) {
 	m.Attempts++
 	offset := m.wantOffset()
@@ -289,8 +292,8 @@ func (m *machine) wantOffset() int64 {
 }
 
 // dropGeneration drops the content fetched so far, so that the next response starts a new
-// generation. The drop is recorded first, because a record that names an upload implies that no
-// other upload exists.
+// generation. The record is written before the old upload is removed, because a record that still
+// names that upload would imply that no other upload exists.
 func (m *machine) dropGeneration() {
 	if m.Gen.Ledger.Bytes() > 0 {
 		m.Restarts++
@@ -315,7 +318,8 @@ func (m *machine) removeUpload() {
 	m.addGarbage()
 }
 
-// addGarbage marks the upload for removal, which happens after the mark is recorded.
+// addGarbage marks the current upload (the unfinished object or session) for removal. It is removed
+// only after the mark is recorded.
 func (m *machine) addGarbage() {
 	if m.uploads() {
 		m.discardSession()
@@ -343,7 +347,8 @@ func (m *machine) removeAll(garbage []UploadRef) {
 	}
 }
 
-// end sets a terminal phase. Uploads to remove are recorded before they are removed.
+// end moves the transfer to the terminal phase p. Uploads that must be removed are listed in the
+// record first, and removed afterwards.
 func (m *machine) end(p Phase, err *errcode.Error) {
 	m.halt()
 	m.Phase, m.Err, m.Finished = p, m.withDroppedSources(err), m.c.Now
@@ -354,8 +359,8 @@ func (m *machine) end(p Phase, err *errcode.Error) {
 		m.addGarbage()
 	}
 	m.persist()
-	// Remove earlier uploads too, because their removal may have been dropped when the transfer was
-	// queued.
+	// Also remove uploads that were marked earlier. Their Remove effects may have been dropped when
+	// the transfer was queued.
 	for _, up := range m.Garbage {
 		m.do(Remove{Upload: up})
 	}
@@ -371,8 +376,8 @@ func (m *machine) findLostUpload() {
 	}
 }
 
-// lostUploadSearch returns the effect that finds a lost upload by beginning it again. Its size is
-// 0, so that no space is reserved.
+// lostUploadSearch returns the effect that finds an unrecorded upload: a Begin with the same token
+// returns that upload. The size is 0, so that no space is reserved.
 func (m *machine) lostUploadSearch() Begin {
 	return Begin{Token: m.Gen.Token, Retry: true, Since: m.Created}
 }
@@ -392,17 +397,17 @@ func (m *machine) keepsBytes(err *errcode.Error) bool {
 		// retry would take that file for someone else's and skip the upload.
 		return m.Session.Exposed
 	case errcode.UploadProtocol:
-		// A retry would trust the server's report on this session, which might claim that the
-		// upload is complete.
+		// Drop the session, unless it is a presigned upload. A retry would trust the server's
+		// report on the session, which might wrongly claim that the upload is complete.
 		return m.Session.Protocol == remote.ProtocolS3
 	}
 	return m.canContinue()
 }
 
-// canContinue reports whether bytes were moved that need not be moved again.
+// canContinue reports whether a later attempt could reuse the bytes that were already transferred.
 func (m *machine) canContinue() bool {
 	if m.uploads() {
-		// The user started a presigned upload, so godwit cannot start it again.
+		// Always keep a presigned upload: the user started it, so godwit cannot start it again.
 		return m.Session.Protocol == remote.ProtocolS3 || m.Session.Exposed || m.Session.Protocol.Resumes() && m.Session.Bytes() > 0
 	}
 	return m.Gen.Resumable && m.Gen.Ledger.Bytes() > 0

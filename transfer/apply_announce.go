@@ -3,7 +3,7 @@ package transfer
 import "godwit/transfer/request"
 
 // announce sends the notifications that the transfer has ended or needs attention. Notifications of
-// the end are repeated until they are recorded.
+// the end are sent again until the record shows that they were sent.
 func (m *machine) announce() {
 	if len(m.Spec.Notifications) > 0 {
 		m.Announcing = true

@@ -8,7 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Pauses that can end without a user: waiting for a network, and waiting for attention.
+// This file handles two pauses that can end without a user: waiting for a network, and waiting for
+// attention (after an error that a user or the resolver can fix).
 
 // Limits for the waits of a paused transfer.
 const (
@@ -40,8 +41,8 @@ func (m *machine) offline(err *errcode.Error) {
 	m.pause()
 }
 
-// askForAttention pauses a transfer with an error that a user can fix. Unsuccessful attempts do
-// not extend the deadline.
+// askForAttention pauses a transfer because of an error that a user can fix. The transfer fails at
+// its attention deadline, which unsuccessful attempts do not extend.
 func (m *machine) askForAttention(err *errcode.Error) {
 	m.Err = err
 	if m.AttentionDeadline.IsZero() {

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// A node that publishes an object right after fetching it does not check its parts. After a
-// takeover or an error they are checked, because they may have changed.
+// A node that publishes an object right after fetching it does not check the object's parts. After
+// another node takes over, or after an error, the parts are checked, because they may have changed.
 func TestWhatOthersFetchedIsCheckedBeforeItIsPublished(t *testing.T) {
 	fetched := State{Phase: PhaseVerifying, Gen: Generation{Number: 1, Upload: UploadRef{Name: "a", ID: "u"}}}
 	checks := func(s State, ev Event) (State, bool) {

@@ -116,7 +116,7 @@ func (m *machine) onCancel(ev Cancel) *errcode.Error {
 	case PhaseCompleted, PhaseCanceled:
 		return nil
 	case PhaseFailed:
-		// The failure is final, but the stored bytes are removed.
+		// The transfer stays failed, but its stored bytes are removed.
 		if left := m.releaseUploads(); len(left) > 0 {
 			m.persist()
 			m.removeAll(left)

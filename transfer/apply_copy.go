@@ -12,8 +12,9 @@ import (
 )
 
 // A copy between two servers is an upload whose source is opened first. If the source has a size,
-// ranges and a strong validator, each range is read when it is sent. Any other source is spooled,
-// and the upload reads the spooled content. The generation has the version of the source.
+// supports ranges and has a strong validator, each range is read from the source as it is sent. Any
+// other source is first spooled (stored temporarily), and the upload reads the spooled content.
+// State.Gen holds the version of the source.
 
 // AwaitsSource reports whether a copy between two servers has no content to send yet.
 func (s *State) AwaitsSource() bool {
@@ -115,11 +116,11 @@ func (m *machine) sendSource(size int64) {
 	m.sendNext()
 }
 
-// onSourceLost handles a source that does not deliver the recorded version. The last bytes were
-// withheld, so the destination has completed nothing.
+// onSourceLost handles a source that no longer delivers the recorded version. The last bytes of the
+// content were not sent, so the destination has not completed the upload.
 func (m *machine) onSourceLost(err *errcode.Error) {
-	// Without a date, the first new tag counts as a new version; further new tags indicate unstable
-	// tags.
+	// If the source has no modification date, treat the first change of its entity tag as a new
+	// version. Further changes mean that the server's tags are unstable.
 	newTag := err.Code == errcode.OtherCopy && m.Gen.Validator.LastModified == ""
 	switch {
 	case err.Code == errcode.Mismatch:
@@ -149,7 +150,8 @@ func (m *machine) onSourceLost(err *errcode.Error) {
 	m.removeAll(left)
 }
 
-// mayStartOver reports whether different content can completely replace the bytes already sent.
+// mayStartOver reports whether the upload can start over with different content, which must
+// completely replace the bytes already sent.
 func (m *machine) mayStartOver() bool {
 	s, o := &m.Session, &m.Spec.Outgoing
 	switch {

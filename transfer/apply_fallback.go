@@ -16,8 +16,8 @@ type FallbackKind string
 
 // The kinds of fallbacks.
 const (
-	// FallbackWhole requests the whole content with one plain request, because requests for ranges
-	// fail.
+	// FallbackWhole requests the whole content in a single request without a range, because range
+	// requests fail.
 	FallbackWhole FallbackKind = "WHOLE"
 	// FallbackConnections uses only the working connections, because the server refused an
 	// additional connection.
@@ -56,11 +56,12 @@ func (f Fallback) String() string {
 	return "the transfer continues with its open connections, because the server refused more: " + f.Reason
 }
 
-// maxResumeFailures is how many consecutive responses may fail to match the stored bytes before the
-// bytes are dropped. Another server behind the same name may send a matching response.
+// maxResumeFailures is how many consecutive responses may fail to match the stored bytes before
+// those bytes are dropped. Retrying can help, because the host name may lead to several servers,
+// and another one may send a matching response.
 const maxResumeFailures = 2
 
-// fallback returns the fallback of a kind at the source in use, nil for none.
+// fallback returns the current source's fallback of the given kind, or nil if there is none.
 func (s *State) fallback(kind FallbackKind) *Fallback {
 	i := slices.IndexFunc(s.Fallbacks, func(f Fallback) bool { return f.Kind == kind && f.Source == s.SourceIndex })
 	if i < 0 {
@@ -93,7 +94,8 @@ func (m *machine) fallBack(kind FallbackKind, connections int, why *errcode.Erro
 	m.Fallbacks = append(others, Fallback{Kind: kind, Source: m.SourceIndex, Connections: connections, Reason: why.Message})
 }
 
-// fewerConnections continues with the connections that work.
+// fewerConnections handles the failure of one connection while others still work. The transfer
+// continues with the working connections.
 func (m *machine) fewerConnections(ev FetchFailed) {
 	switch {
 	case ev.Err.Code.Class() != errcode.Transient || ev.Err.Code == errcode.Range:
@@ -133,8 +135,8 @@ func (s *State) LoginRefused() time.Time {
 	return time.Time{}
 }
 
-// partRefused reports whether a failed request may succeed without a range. Stored bytes are kept
-// until the source has responded.
+// partRefused reports whether a failed range request should be repeated without a range. The stored
+// bytes are kept until the source responds to the repeated request.
 func (m *machine) partRefused(err *errcode.Error) bool {
 	switch {
 	case m.askedWhole():
@@ -168,8 +170,9 @@ func (m *machine) hasFailedTooOften() bool {
 	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.movedBytes() <= m.HighWater
 }
 
-// answeredWhole decides from the response to a plain request whether the source supports ranges. A
-// source that has refused a range does not.
+// answeredWhole decides whether the source supports ranges, given its response to a request without
+// a range. A source that has refused a range request is treated as not supporting ranges, whatever
+// the response claims.
 func (m *machine) answeredWhole(ev *Opened) {
 	ev.Ranges = ev.Ranges && !m.Spec.MayGrow(m.SourceURL())
 	if !m.askedWhole() || m.fallback(FallbackWhole) != nil || m.Err == nil {

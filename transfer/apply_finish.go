@@ -46,7 +46,7 @@ func (m *machine) verified(ev Digested) {
 }
 
 // mismatched handles content with a wrong checksum. If the bytes may come from different versions,
-// the transfer restarts; otherwise the source is dropped.
+// the transfer restarts. Otherwise the transfer stops using the source.
 func (m *machine) mismatched(err *errcode.Error) {
 	if !m.Gen.Mixed && !m.Gen.Copied && !m.UsesFirstBytes() || m.Changes >= maxChanges {
 		if m.Gen.Source != sourceReplaced {
@@ -55,11 +55,13 @@ func (m *machine) mismatched(err *errcode.Error) {
 		m.dropSource(err, true)
 		return
 	}
-	// The bytes came from different versions, or another transfer has received different content.
+	// The bytes may have come from different versions, or from another transfer that received
+	// different content.
 	m.Changes++
 	m.do(Halt{})
 	m.dropGeneration()
-	// The source that has delivered the end is asked first: the one before it may fail again halfway.
+	// Retry with the source that delivered the end of the content. The earlier source may fail
+	// halfway again.
 	last := m.SourceIndex
 	m.retryLater(err, max(m.Spec.Retries, 1))
 	m.SourceIndex = last
@@ -114,8 +116,9 @@ func (m *machine) onRemoved(ev Removed) {
 	}
 }
 
-// onRemoveFailed retries the removal later; a running upload retries it when the upload ends. After
-// removeTimeout the removal is abandoned, and left to the server.
+// onRemoveFailed schedules another attempt to remove an upload. If the transfer is an upload that
+// has not ended, that attempt waits until the transfer ends. Once removeTimeout has passed since
+// the end, the cleanup is left to the server.
 func (m *machine) onRemoveFailed(ev RemoveFailed) {
 	switch {
 	case m.uploads() && !m.Phase.Terminal():
@@ -143,8 +146,9 @@ func (m *machine) onOpenFailed(ev OpenFailed) {
 	}
 }
 
-// onFetchFailed handles the failure of a connection. If no connection is left, the next request,
-// for the first missing byte, shows whether the stored bytes are still valid.
+// onFetchFailed handles the failure of a connection. If no connection is left, the next request
+// starts at the first missing byte, and its response shows whether the stored bytes are still
+// valid.
 func (m *machine) onFetchFailed(ev FetchFailed) {
 	if !m.running() {
 		return
@@ -162,8 +166,9 @@ func (m *machine) onFetchFailed(ev FetchFailed) {
 	}
 }
 
-// mayRetryRefusal reports whether to retry after a refusal in the middle of the content. That
-// requires that there is no mirror and that the status does not pause the transfer.
+// mayRetryRefusal reports whether to retry when the server refuses a request in the middle of the
+// content. The transfer retries only if it has no usable mirror and the HTTP status is not one that
+// pauses it.
 func (m *machine) mayRetryRefusal(err *errcode.Error) bool {
 	return m.Spec.Retries > 0 && m.usableSources() == 1 && !slices.Contains(m.Spec.Recoverable, err.Status)
 }
@@ -311,8 +316,8 @@ func (m *machine) storeBackoff() time.Duration {
 	return min(Backoff(m.Outages, m.c.Random), maxStoreBackoff)
 }
 
-// retrySearch schedules another search for an upload that may exist. If the store reports that the
-// name is invalid, no such upload exists.
+// retrySearch schedules another search for an unrecorded upload. It does not if the store reports
+// that the name is invalid, because then no such upload can exist.
 func (m *machine) retrySearch(err *errcode.Error) {
 	switch {
 	case !m.MaybeBegun:
@@ -324,8 +329,8 @@ func (m *machine) retrySearch(err *errcode.Error) {
 	}
 }
 
-// completeLater repeats Complete. The outcome of the last attempt is unknown, so the transfer
-// cannot do anything else.
+// completeLater repeats the Complete effect later. The last attempt may have published the result,
+// so the transfer cannot do anything else.
 func (m *machine) completeLater(err *errcode.Error) {
 	m.Err = err
 	m.Outages++

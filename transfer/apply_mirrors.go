@@ -51,8 +51,9 @@ func (m *machine) switchSource(err *errcode.Error) {
 	m.queue(time.Time{})
 }
 
-// retrySources handles a transient error of a source. Failures count, and cause a backoff, only
-// after each mirror has had its turn: a long list may begin with many mirrors that are down.
+// retrySources handles a transient error of a source. A failure is counted, and causes a backoff,
+// only after every mirror has been tried, because a long list may begin with many mirrors that are
+// down.
 func (m *machine) retrySources(err *errcode.Error) {
 	if m.noteProgress(); m.Failures == 0 && m.followingSource() > m.SourceIndex {
 		m.switchSource(err)
@@ -61,8 +62,9 @@ func (m *machine) retrySources(err *errcode.Error) {
 	m.retryLater(err, m.Spec.Retries)
 }
 
-// dropSource stops using the source, because its content has the wrong size or checksum. Discard
-// means that the stored bytes came from this source. The transfer fails if no other source is left.
+// dropSource stops using the current source, because its content has the wrong size or checksum. If
+// discard is true, the stored bytes came from this source and are dropped too. The transfer fails
+// if no other source is left.
 func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	if m.usableSources() == 1 && !m.dropped(m.SourceIndex) {
 		m.end(PhaseFailed, err)
@@ -77,9 +79,9 @@ func (m *machine) dropSource(err *errcode.Error, discard bool) {
 	m.switchSource(err)
 }
 
-// leavesFirstSource reports whether to restart from a mirror whose response cannot be joined to the
-// stored bytes, because the source of those bytes is unlikely to deliver the rest. It requires a
-// checksum that verifies the mirror's content.
+// leavesFirstSource reports whether to drop the stored bytes and restart from a mirror whose
+// response cannot be combined with them. That is the case if the source of the stored bytes is
+// unlikely to deliver the rest, and a declared checksum can verify the mirror's content.
 func (m *machine) leavesFirstSource() bool {
 	return m.Spec.HasChecksum() && m.firstSourceLost()
 }
@@ -89,13 +91,15 @@ func (m *machine) firstSourceLost() bool {
 	return m.Gen.Source == sourceReplaced || m.SourcesTried > 0 || m.dropped(m.Gen.Source) || m.Failures > m.Spec.Retries/2
 }
 
-// isUnprovenCopy reports whether another source offers the rest of the content, and only the size
-// suggests that the source has the version of the stored bytes.
+// isUnprovenCopy reports whether a different source offers the rest of the content without proof
+// that it has the same version as the stored bytes. There is then neither a declared checksum nor a
+// comparable validator, only the size.
 func (m *machine) isUnprovenCopy(ev *Opened) bool {
 	return ev.Offset > 0 && m.SourceIndex != m.Gen.Source && !m.Spec.HasChecksum() && !m.Gen.Validator.Comparable(ev.Validator)
 }
 
-// onUnprovenCopy starts over with the source in use, unless the first source may still deliver the rest.
+// onUnprovenCopy handles a response for which isUnprovenCopy is true. The download starts over with
+// the current source, unless the source of the stored bytes may still deliver the rest.
 func (m *machine) onUnprovenCopy() {
 	if m.firstSourceLost() {
 		m.onChanged(nil)
@@ -104,9 +108,9 @@ func (m *machine) onUnprovenCopy() {
 	m.retrySources(errcode.Errorf(errcode.SourceChanged, "a mirror has no ETag or date that shows that it has the same file as the first source"))
 }
 
-// withDroppedSources adds to the error of a failed download that other sources had the wrong content.
-// If the remaining sources have failed, the download ends with a checksum mismatch, as it does without
-// mirrors.
+// withDroppedSources extends the error of a failed download with a note that other sources had the
+// wrong content. If the remaining sources have failed, the error becomes a checksum mismatch, as it
+// would be without mirrors.
 func (m *machine) withDroppedSources(err *errcode.Error) *errcode.Error {
 	first := slices.IndexFunc(m.Fallbacks, isDrop)
 	if first < 0 || err == nil {

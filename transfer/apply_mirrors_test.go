@@ -83,7 +83,7 @@ func TestMirrorsWithWrongContentAreDropped(t *testing.T) {
 		if !strings.Contains(s.Err.Message, "dropped") {
 			t.Errorf("%s: the error hides the wrong content: %v", tt.sources, s.Err)
 		}
-		// The damaged source has caught up.
+		// The damaged source now has the correct content.
 		sources[slices.Index(sources, "damaged")] = "good"
 		_, _ = s.Apply(Retry{}, Context{})
 		if fetchFrom(t, s, sources); s.Phase != PhaseCompleted {

@@ -15,8 +15,8 @@ func (m *machine) onAcknowledge() *errcode.Error {
 	return nil
 }
 
-// onPurge records the deletion before anything is deleted, so that a new owner resumes it after a
-// crash and nothing else writes the record.
+// onPurge starts deleting an ended transfer. It first marks the record as being deleted, so that a
+// new owner resumes the deletion after a crash and nothing else writes the record.
 func (m *machine) onPurge(ev Purge) *errcode.Error {
 	switch {
 	case !m.Phase.Terminal():

@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Parts with the same URL would replace each other.
+// A presigned upload needs a different URL for each part, because parts with the same URL would
+// overwrite each other.
 func TestPresignedKeepsURLsForParts(t *testing.T) {
 	spec := request.Spec{Direction: request.Upload, Destination: "http://h/x?n={part}", Outgoing: request.Outgoing{Protocol: remote.ProtocolS3}}
 	paused := State{Spec: spec, Phase: PhasePaused, Pauses: []PauseReason{PauseRecoverableError}, Resolving: true}

@@ -49,8 +49,9 @@ func TestReplaceKeepsWhatMayBeGoneOnWith(t *testing.T) {
 	}
 }
 
-// The token of a result identifies the request that produced it. Stored bytes keep their token;
-// content that only the new request has returned gets the new token.
+// The token of a result identifies the request that produced it. After Replace, bytes that were
+// already stored keep their token. Content that was fetched entirely with the new request gets a
+// new token.
 func TestReplaceNamesItsOwnContent(t *testing.T) {
 	s := stoppedDownload()
 	s.Nonce = "old"
@@ -67,7 +68,7 @@ func TestReplaceNamesItsOwnContent(t *testing.T) {
 	}
 }
 
-// New digest algorithms start at the first byte.
+// If Replace changes the digest algorithms, hashing starts again at the first byte.
 func TestReplaceKeepsDigestsOfTheSameAlgorithms(t *testing.T) {
 	for name, tc := range map[string]struct {
 		declared content.Checksum

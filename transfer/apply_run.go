@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// onRecovered takes over a transfer whose last steps are unknown. Its first write claims the
-// record.
+// onRecovered takes over a transfer from a previous owner, whose last steps are unknown. The first
+// write of the record claims it for this node.
 func (m *machine) onRecovered(ev Recovered) {
 	if m.Gen.Upload == (UploadRef{}) && !m.uploads() && !m.Phase.Terminal() && m.Phase != PhaseIdle {
 		m.MaybeBegun = true
@@ -25,7 +25,8 @@ func (m *machine) onRecovered(ev Recovered) {
 		m.Phase, m.NotBefore = PhasePaused, time.Time{}
 		m.persist()
 	case waits:
-		// The previous owner may have released the place in the queue.
+		// Queue the transfer again, because the previous owner may have given up its place in the
+		// queue.
 		m.queue(m.NotBefore)
 	case m.Phase == PhaseRunning, m.Phase == PhaseVerifying:
 		m.queue(time.Time{})
@@ -45,7 +46,8 @@ func (m *machine) onRecovered(ev Recovered) {
 	}
 }
 
-// interrupted fails an interrupted upload whose request must not be repeated.
+// interrupted fails an interrupted upload if its request may have been executed and must not be
+// repeated. It reports whether it failed the upload.
 func (m *machine) interrupted() bool {
 	if !m.uploads() || !m.running() {
 		return false
@@ -151,11 +153,12 @@ func (m *machine) onOpened(ev Opened) {
 	}
 }
 
-// checkPage refuses a web page that would replace a good file or the stored bytes, or that arrives
-// although this source or a mirror is known to have the file.
+// checkPage returns an error if the response is a web page that must not be accepted as the
+// content. That is the case if the page would replace a good file or the stored bytes, or if this
+// source or a mirror is known to have the real file.
 func (m *machine) checkPage(ev *Opened) *errcode.Error {
 	unexpected, newType := ev.Page == webpage.Warn && m.Gen.Warning == nil, ev.Response.Page() && !m.Response.Page()
-	// A server may label a file as a page.
+	// A server may send the real file with the Content-Type of a web page.
 	isFile := ev.Size >= 0 && ev.Size == m.Gen.Plan.Size && (m.Spec.HasChecksum() || m.Gen.Validator.Same(ev.Validator))
 	switch {
 	case ev.Page == webpage.Refuse:
@@ -213,8 +216,9 @@ func (m *machine) onOtherContent(ev Opened) {
 		m.Gen.HashedBytes <= ev.Offset && ev.Validator.Encoding == m.Gen.Validator.Encoding
 	switch {
 	case joins && (mirror || replaced || otherCopy):
-		// Sources can have different validators for the same content. Joining is safe because the
-		// declared digest will be checked, provided that no hashed bytes are fetched again.
+		// Different sources can have different validators for the same content. Combining their
+		// bytes is safe because the declared digest will be checked, provided that no bytes that
+		// were already hashed are fetched again.
 		m.Gen.Validator, m.Gen.Source, m.Gen.Mixed = ev.Validator, m.SourceIndex, true
 		m.fetchOrBegin()
 	case mirror && !m.leavesFirstSource():
@@ -240,7 +244,8 @@ func (m *machine) checkDeclaredSize(size int64) *errcode.Error {
 // onChanged restarts because the content has changed. The response is used if it starts at byte 0.
 func (m *machine) onChanged(ev *Opened) {
 	if m.Gen.Source != sourceReplaced {
-		// A different URL may have different content.
+		// Count the change only if the URL is the same. A replaced URL may well have different
+		// content.
 		m.Changes++
 	}
 	if m.Changes > maxChanges {
@@ -299,9 +304,9 @@ func (m *machine) newGeneration(ev Opened) {
 	m.begin()
 }
 
-// fitsInMemory reports whether to keep the content in memory until it is published, which costs
-// less than an upload. After a failure, bytes are stored as they arrive, because a bad connection
-// cannot afford to lose any.
+// fitsInMemory reports whether to keep the content in memory until it is published, which is
+// cheaper than creating an upload in the store. After a failure it returns false: on a bad
+// connection, bytes are stored as they arrive so that none are lost.
 func (m *machine) fitsInMemory(ev *Opened) bool {
 	return ev.Entire && 0 < ev.Size && ev.Size <= m.Traits.MaxPut && m.Gen.Plan.Count() == 1 &&
 		m.Failures == 0 && !m.MaybeBegun && !m.Spec.RandomAccess
@@ -345,8 +350,8 @@ func (m *machine) onBegun(ev Begun) {
 	m.do(Fetch{})
 }
 
-// onPartsFound sets the ledger to the parts in the store. A part that is not recorded counts only
-// if the store has its checksum.
+// onPartsFound replaces the ledger with the parts that the store lists. A part that is missing from
+// the record is accepted only if the store has its checksum.
 func (m *machine) onPartsFound(ev PartsFound) {
 	if !m.running() {
 		return

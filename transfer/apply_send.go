@@ -11,9 +11,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Uploads have a session in place of a generation. Before anything is sent again, the server is
-// asked which bytes it has. If the server cannot be asked, a request is repeated only if that is
-// safe.
+// An upload tracks its progress in a session, as a download does in a generation. Before anything
+// is sent again, the server is asked which bytes it has. If the server cannot be asked, a request
+// is repeated only if that is safe.
 
 const (
 	// maxSessionsLost is how often the server may lose the session before the upload fails.
@@ -21,8 +21,8 @@ const (
 	// sendCheckpoint is the minimum time between two writes of progress. If the server can be
 	// queried, losing unrecorded progress only means reading the source again.
 	sendCheckpoint = 2 * time.Second
-	// maxUnrecorded is the limit for unrecorded bytes if the server cannot be queried. A crash
-	// loses these bytes and the bytes in flight.
+	// maxUnrecorded limits how many sent bytes may be missing from the record if the server cannot
+	// be asked for its progress. A crash loses these bytes and the bytes in flight.
 	maxUnrecorded = 32 << 20
 	// removeTimeout is how long the removal of an ended upload is retried.
 	removeTimeout = time.Hour
@@ -39,7 +39,8 @@ func (m *machine) beginSending() {
 	m.sendNext()
 }
 
-// sendNext starts the next step before bytes are sent: digest, probe or session.
+// sendNext starts the next preparatory step of an upload: computing the digest, probing the server,
+// or opening a session.
 func (m *machine) sendNext() {
 	if m.AwaitsSource() {
 		m.prepareSource()
@@ -69,8 +70,9 @@ func (m *machine) sendNext() {
 	}
 }
 
-// noteExposure records that an in-place upload may have written the destination, because the
-// outcome of its last attempt is unknown. The server is then queried before anything is sent again.
+// noteExposure sets Session.Exposed if the last attempt of an in-place upload has an unknown
+// outcome, and so may have written the destination. The server is then queried before anything is
+// sent again.
 func (m *machine) noteExposure() {
 	if s := &m.Session; m.Spec.Outgoing.InPlace && s.Sent {
 		s.Exposed, s.Sent = true, false
@@ -82,9 +84,9 @@ func (m *machine) choose(p remote.Protocol, reason string) {
 	m.Session = remote.Session{Protocol: p, Reason: reason}
 }
 
-// send sends the bytes that the server does not have. A request with the whole content is recorded
-// before it starts, because the server cannot be queried about it later. An in-place upload is also
-// recorded first, because the server may move its file away.
+// send sends the bytes that the server does not have. In two cases, the attempt is recorded before
+// it starts. If one request carries the whole content, the server cannot be asked about that
+// request later. If the upload is in place, the server may move the file away.
 func (m *machine) send(from int64) {
 	if !m.Session.Protocol.Resumes() || m.Spec.Outgoing.InPlace {
 		if m.inDoubt() {
@@ -207,7 +209,7 @@ func (m *machine) onConfirmed(ev Confirmed) {
 	}
 }
 
-// onPartSent records each part, because the server cannot be asked for them.
+// onPartSent records each sent part, because the server cannot be asked which parts it has.
 func (m *machine) onPartSent(ev PartSent) {
 	if m.running() && m.Session.Add(ev.Part) {
 		m.progressed()
@@ -277,7 +279,7 @@ func (m *machine) noteUnknownCompletion() {
 	}
 }
 
-// askAgain immediately asks the server which bytes it has, because its response was unexpected.
+// askAgain handles an unexpected response by immediately asking the server which bytes it has.
 func (m *machine) askAgain(err *errcode.Error) {
 	if m.retriesExhausted(m.Spec.Retries) {
 		m.end(PhaseFailed, err)
@@ -332,8 +334,8 @@ func (m *machine) dropSession() []UploadRef {
 	return left
 }
 
-// discardSession marks everything on the server for removal, which happens after the mark is
-// recorded.
+// discardSession marks everything that the upload has on the server for removal. It is removed only
+// after the mark is recorded.
 func (m *machine) discardSession() { m.releaseSession(m.Spec.Outgoing.Presigned.AbortURL) }
 
 func (m *machine) releaseSession(abort string) (left []UploadRef) {
@@ -346,9 +348,9 @@ func (m *machine) releaseSession(abort string) (left []UploadRef) {
 	return left
 }
 
-// redirectSending resumes at a new URL. The session is dropped if the origin changes, because a
-// session URL has the origin of its upload. For ranges and temporary files, the session is also
-// dropped if the path changes.
+// redirectSending switches an upload to a new URL. The session is dropped if the origin changes,
+// because the session's URL is on the old origin. An upload that uses Content-Range or a temporary
+// file also drops its session if the path changes.
 func (m *machine) redirectSending(url string) {
 	s := &m.Session
 	origin := locator.OriginOf(url) != locator.OriginOf(m.Spec.Destination)

@@ -8,8 +8,9 @@ import (
 )
 
 // When both ends are on one S3 server, the server copies the content: a small object with one
-// request, a large object part by part. The generation is the same as for a download, but its parts
-// have no checksums. If the server refuses, the transfer restarts as an ordinary download.
+// request, a large object part by part. Progress is tracked in a Generation, as for a download, but
+// the parts have no checksums. If the server refuses, the transfer restarts as an ordinary
+// download.
 
 const (
 	// serverSidePart is the default size of the parts that a server copies.

@@ -11,7 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// A target URL with a fragment is refused wherever it comes from; a source may have one.
+// A destination URL with a fragment is refused, however it is set. A source URL may have a
+// fragment.
 func TestTargetsAreNotCutShort(t *testing.T) {
 	c := Context{Now: time.Unix(1, 0)}
 	for url, good := range map[string]bool{
@@ -39,7 +40,7 @@ func TestTargetsAreNotCutShort(t *testing.T) {
 	}
 }
 
-// A user and a resolver can set every URL that a new transfer could have.
+// Every URL that is valid for a new transfer can also be set later, by a user or by a resolver.
 func TestNewURLsOfEveryScheme(t *testing.T) {
 	download := request.Spec{Direction: request.Download, Source: "http://h/a", Destination: "file:///d/a"}
 	upload := request.Spec{Direction: request.Upload, Source: "file:///d/a", Destination: "http://h/a"}

@@ -187,7 +187,7 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	if spec.Size != old.Size || !slices.Equal(spec.Checksums(), old.Checksums()) {
 		m.Fallbacks = slices.DeleteFunc(slices.Clone(m.Fallbacks), isDrop)
 	}
-	// An object that was begun keeps its headers.
+	// The headers of an S3 object are fixed once it is begun, so new headers require starting over.
 	if !sameFile(&old, &spec) || !slices.Equal(spec.ObjectHeaders, old.ObjectHeaders) || m.Gen.ServerSide && !m.allowsServerSide() {
 		m.dropGeneration()
 	}
@@ -199,8 +199,9 @@ func (m *machine) replaceDownload(spec request.Spec, nonce string) {
 	}
 }
 
-// sameFile reports whether equal validators of two specs imply equal content. Many servers derive
-// validators from time and length, which can be the same for different files.
+// sameFile reports whether two specs name the same file, so that equal validators imply equal
+// content. Many servers derive validators from time and length, which can be the same for different
+// files.
 func sameFile(a, b *request.Spec) bool {
 	return SameRequest(a, b) && (b.HasChecksum() || locator.RemoteName(a.Source) == locator.RemoteName(b.Source))
 }

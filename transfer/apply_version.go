@@ -4,9 +4,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// provesVersion reports whether a response that does not contradict the stored bytes may be joined
-// to them. A response that starts at byte 0 was requested without a validator, so it must include
-// one. A file server must also report the size, which is needed to check the end of the file.
+// provesVersion reports whether a response proves that it has the same version as the stored bytes,
+// given that it does not contradict them. A response that starts at byte 0 must include a
+// validator, because its request did not specify one. A file server must also report the size,
+// which is needed to check the end of the file.
 func (m *machine) provesVersion(ev Opened) bool {
 	switch {
 	case ev.Offset > 0:
@@ -17,10 +18,13 @@ func (m *machine) provesVersion(ev Opened) bool {
 	return ev.Validator.Strong() || m.Spec.HasChecksum() || m.Gen.Ledger.Bytes() == 0
 }
 
-// allStored runs when the last part is stored, and checks the source again in two cases. A file on
-// an SFTP or FTP server can be rewritten in place while several connections read it; unless the
-// parts were read in order, the connection that checks the end of the file may not finish last. And
-// a server-side copy may ignore the condition on the version.
+// allStored runs when the last part is stored. In two cases it checks the version of the source
+// again before finishing.
+//
+// First, a file on an SFTP or FTP server can be rewritten in place while several connections read
+// it. The connection that reaches the end of the file checks the version, but it may not finish
+// last unless the parts were read in order. Second, a server-side copy may ignore the condition on
+// the version.
 func (m *machine) allStored(inOrder bool) {
 	if m.Gen.ServerSide || !inOrder && m.SourceScheme().ReadsUnchecked() && m.Gen.Resumable && m.Gen.Plan.Count() > 1 && !m.Spec.HasChecksum() {
 		m.do(CheckSource{})
@@ -41,8 +45,9 @@ func (m *machine) onSourceChecked(ev SourceChecked) {
 	}
 }
 
-// warnIfShort notes that a file has ended before its reported size. The server has confirmed that
-// end, but only a declared checksum or size could prove it.
+// warnIfShort sets a warning if a file ended before the size that its server reported. The server
+// has confirmed the end of the file, but only a declared checksum or size could prove that the
+// content is complete.
 func (m *machine) warnIfShort(size, reported int64) {
 	if 0 <= size && size < reported && m.Gen.Warning == nil && !m.Spec.HasChecksum() && m.Spec.Size < 0 {
 		m.Gen.Warning = errcode.Errorf(errcode.WrongSize,

@@ -15,9 +15,9 @@ type Effect interface{ effect() }
 type (
 	// Persist writes the record.
 	Persist struct{}
-	// Open requests the bytes from Offset on, with the generation's validator if Offset is not 0.
-	// Answered by Opened or OpenFailed; the body is kept for the Fetch that follows. With Whole
-	// the request has no range, and Offset is 0.
+	// Open requests the content, starting at Offset. If Offset is not 0, the request includes the
+	// generation's validator. If Whole is set, the request has no range and Offset is 0. The
+	// response is Opened or OpenFailed, and the body stays open for the Fetch that follows.
 	Open struct {
 		URL    string
 		Offset int64
@@ -28,7 +28,8 @@ type (
 	CheckSource struct{}
 	// CheckDestination checks whether the destination exists.
 	CheckDestination struct{}
-	// Begin starts an object. Answered by Begun or StoreFailed.
+	// Begin creates an upload, that is, an unpublished object in the destination's store. The
+	// response is Begun or StoreFailed.
 	Begin struct {
 		Token string
 		Size  int64
@@ -37,8 +38,8 @@ type (
 	}
 	// ListParts lists the stored parts of an upload. Answered by PartsFound or StoreFailed.
 	ListParts struct{ Upload UploadRef }
-	// Fetch fetches all missing parts, starting with the open body. Each part is reported by
-	// PartStored. Without an upload the content is kept in memory, for Complete.
+	// Fetch fetches all missing parts, starting with the body that Open left open. Each part is
+	// reported by PartStored. If no upload was begun, the content is kept in memory until Complete.
 	Fetch struct{}
 	// Halt stops all running work and closes the body. The stopped work reports no more events.
 	// Pending requests and store calls are dropped too, except Remove.
@@ -46,9 +47,9 @@ type (
 	// Digest reads the object, or the content of an upload, and computes its digests. Answered by
 	// Digested, StoreFailed or, for an upload, SendFailed.
 	Digest struct{ Upload UploadRef }
-	// Complete publishes the object; with Check its parts are verified first. The response is
-	// Published or StoreFailed. UploadLost means that content in memory was lost before it was
-	// published.
+	// Complete publishes the object. If Check is set, the object's parts are verified first. The
+	// response is Published or StoreFailed. For content that was kept in memory,
+	// StoreFailed.UploadLost means that the content was lost before it was published.
 	Complete struct {
 		Upload  UploadRef
 		Token   string
@@ -68,11 +69,12 @@ type (
 	// OpenSession creates a session for the upload. The response is SessionOpened, Answered or
 	// SendFailed, or Probed if a different protocol must be used.
 	OpenSession struct{}
-	// FindSession asks the server which bytes it has. Answered by SessionFound, Answered or
-	// SendFailed.
+	// FindSession asks the server which bytes it has. The response is the event SessionFound,
+	// Answered or SendFailed.
 	FindSession struct{}
-	// Send sends the content from byte From on, or the missing parts. It reports Confirmed and
-	// PartSent. Answered by Answered or SendFailed.
+	// Send sends the content starting at byte From, or the missing parts if the upload is sent in
+	// parts. Progress is reported by Confirmed and PartSent. The final response is the event
+	// Answered or SendFailed.
 	Send struct{ From int64 }
 	// Queue requests a slot, not before the given time.
 	Queue struct{ NotBefore time.Time }

@@ -11,7 +11,7 @@ import (
 	"godwit/transfer/webpage"
 )
 
-// Event is an input of Apply. The set is closed.
+// Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
 // Commands of a user. Each may be refused, see Apply.
@@ -43,9 +43,9 @@ type (
 	Update struct {
 		// Source is the new URL, with its fragment.
 		Source *string
-		// Headers replaces all headers. The other header fields remove headers, replace headers of
-		// the same name, or append headers. Names are canonical. Headers and SetHeaders are not
-		// used together.
+		// Headers replaces all headers. The fields that follow change individual headers: they
+		// remove headers, replace headers of the same name, or append headers. Header names must be
+		// canonical. Headers and SetHeaders must not both be set.
 		Headers       *[]remote.Header
 		RemoveHeaders []string
 		SetHeaders    []remote.Header
@@ -68,9 +68,10 @@ type (
 
 // Reports.
 type (
-	// Recovered reports that another incarnation owned the transfer before, so the steps after the
-	// last record are unknown. With Hold, the transfer is paused until it is resumed. Died means
-	// that the previous incarnation ended abnormally.
+	// Recovered reports that the transfer was taken over from another incarnation (run of a node's
+	// process), so any steps after the last write of the record are unknown. If Hold is set, the
+	// transfer is paused until it is resumed. Died means that the previous incarnation ended
+	// abnormally.
 	Recovered struct{ Hold, Died bool }
 	// Granted reports that the transfer has a slot.
 	Granted struct{}
@@ -92,13 +93,15 @@ type (
 		// Offset is the first byte of the body; a response to a request for a range may start at
 		// 0.
 		Offset int64
-		// Entire means that the body is the whole content and comes from the server itself.
+		// Entire means that the body is the whole content, and is read from a server rather than
+		// from a store.
 		Entire bool
 		// Ranges reports whether the server supports ranges.
 		Ranges bool
 		// Checksum is the digest of the whole content from the server.
 		Checksum content.Checksum
-		// Page says whether the body is an unexpected web page, and PageErr describes that.
+		// Page reports whether the body is an unexpected web page. If it is, PageErr is the error
+		// that describes the problem.
 		Page    webpage.Verdict
 		PageErr *errcode.Error
 	}
@@ -157,7 +160,8 @@ type (
 	// StoreFailed reports an error of the store in Begin, ListParts, Digest, Complete or for a
 	// part.
 	StoreFailed struct {
-		// UploadLost: the upload does not exist any more; PartLost: some of its parts do not.
+		// UploadLost means that the upload no longer exists. PartLost means that some of its parts
+		// no longer exist.
 		UploadLost, PartLost bool
 		// Exists: the destination was created meanwhile.
 		Exists bool
@@ -210,9 +214,9 @@ type (
 	}
 	// PartSent reports that the server has another part.
 	PartSent struct{ Part remote.SessionPart }
-	// Answered reports that the upload is complete. It has the server's response, the first bytes
-	// of the response body, the body's full length (or content.UnknownSize), and the CRC-64/NVME of
-	// the content.
+	// Answered reports that the upload is complete. Response is the server's response, and Body
+	// holds the first bytes of its body. BodySize is the full length of that body, or
+	// content.UnknownSize. CRC64 is the CRC-64/NVME of the uploaded content.
 	Answered struct {
 		Response remote.Response
 		Body     []byte
@@ -222,8 +226,8 @@ type (
 	// SendFailed reports that a request of an upload failed.
 	SendFailed struct {
 		Err *errcode.Error
-		// Unknown means that the request may have been executed, Lost that the session no longer
-		// exists, and Sent that content was sent.
+		// Unknown means that the request may have been executed. Lost means that the session no
+		// longer exists. Sent means that content was sent.
 		Unknown, Lost, Sent bool
 		// Response is the response, if there was one, as in Answered.
 		Response remote.Response

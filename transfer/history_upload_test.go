@@ -11,8 +11,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// outgoing sets the options of an upload: "upload=PROTOCOL", with "key", "unsafe" or "signed", and
-// "content" bytes.
+// outgoing sets the options of an upload from the words of a script line. "upload=PROTOCOL" selects
+// the protocol, "key" adds an idempotency key, "unsafe" sets RepeatUnsafe, and "content" is the
+// size in bytes.
 func outgoing(w words, p remote.Protocol, spec *request.Spec, t *testing.T) {
 	spec.Direction, spec.Source, spec.Destination, spec.PartSize = request.Upload, "file:///d/x", "http://far/x?secret", 0
 	spec.Outgoing = request.Outgoing{Protocol: p, SourcePin: request.Pin{Size: w.number(t, "content", 30)}, RepeatUnsafe: w.has("unsafe")}
@@ -28,7 +29,8 @@ func outgoing(w words, p remote.Protocol, spec *request.Spec, t *testing.T) {
 	}
 }
 
-// garbage returns the reference of an upload with an id in the store or a URL on the server.
+// garbage returns the UploadRef for id, which is either the id of an upload in the store or a URL
+// on the server.
 func (h *history) garbage(id string) UploadRef {
 	for _, up := range h.state.Garbage {
 		if up.ID == id {

@@ -7,21 +7,23 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// When a fatal error or lack of memory crashes a node, the responsible transfer is unknown, and the
-// next node would run the same record. All interrupted transfers therefore become suspects, and are
-// then run on trial, one at a time. A transfer is quarantined only for node deaths during its own
-// trials.
+// When a fatal error or lack of memory crashes a node, it is not known which transfer was
+// responsible, and the same transfer would crash the next node too. All interrupted transfers
+// therefore become suspects. Suspects are run on trial, which means that a node runs only one of
+// them at a time. A transfer is quarantined only if nodes die during its own trials.
 
 const (
-	// suspectAfter is the number of deaths after which a transfer runs only on trial.
+	// suspectAfter is the number of node deaths after which a transfer runs only on trial.
 	suspectAfter = 3
-	// TrialTime is how long a node must survive a trial to clear a transfer that makes no progress.
+	// TrialTime is how long a node must survive while running a suspect. After that time the
+	// transfer is cleared of suspicion, even if it has made no progress.
 	TrialTime = 10 * time.Second
 )
 
-// trialDelays has, for each trial, how long the node must first survive without the transfer. The
-// last delay is longer than TrialTime, so a node that is killed at any fixed interval either survives
-// the first trial or never starts the last one.
+// trialDelays lists, for each trial, how long the node must run without the transfer before the
+// trial starts. The last delay is longer than TrialTime, so that a node that is killed at any fixed
+// interval does not quarantine the transfer: the node either survives the first trial or never
+// starts the last one.
 var trialDelays = [...]time.Duration{0, 3 * time.Second, 12 * time.Second}
 
 // Suspicion is the evidence that a transfer crashes the nodes that run it.
@@ -47,8 +49,9 @@ type (
 func (Quarantine) event() {}
 func (Survived) event()   {}
 
-// NextTrial reports whether the transfer may use a slot only for a trial, and how long the node must
-// survive before that. Granted then begins the trial, which lasts while Suspicion.OnTrial is set.
+// NextTrial reports whether the transfer is a suspect that may run only on trial, and how long the
+// node must run before that trial starts. The Granted event then begins the trial, which lasts
+// while Suspicion.OnTrial is set.
 func (s *State) NextTrial() (delay time.Duration, needed bool) {
 	n := s.Suspicion.Deaths - suspectAfter
 	if n < 0 || n >= len(trialDelays) || s.Suspicion.OnTrial || !s.acceptsSlot() {
@@ -105,7 +108,8 @@ func (m *machine) countDeath(died bool) {
 	}
 	s.OnTrial = false
 	if died && m.Phase == PhaseFailed && m.Err != nil && m.Err.Code == errcode.Quarantined {
-		// The cleanup may crash nodes as the transfer did, which is worse than leaving data behind.
+		// Skip the cleanup. It may crash nodes as the transfer did, which is worse than leaving
+		// data behind.
 		m.Garbage, m.MaybeBegun = nil, false
 	}
 }
@@ -121,8 +125,8 @@ func (m *machine) clearSuspicion() {
 }
 
 // convict quarantines a transfer that has failed all trials. It runs when the transfer gets a slot,
-// not when the record is claimed, so that a command reports the failure instead of retrying the
-// transfer.
+// not when a new owner claims the record. A command that starts the node therefore reports the
+// failure, instead of finding a failed transfer and retrying it.
 func (m *machine) convict() {
 	if !m.active() {
 		m.do(Release{})
@@ -138,7 +142,7 @@ func (m *machine) quarantine(err *errcode.Error) {
 	}
 	// A download may have begun an object that is not recorded.
 	m.MaybeBegun = m.MaybeBegun || !m.uploads() && m.Gen.Upload == (UploadRef{})
-	// A retry begins with the first trial.
+	// If a user retries the transfer, it starts again with its first trial.
 	m.Suspicion.Deaths, m.Suspicion.OnTrial = min(m.Suspicion.Deaths, suspectAfter), false
 	m.end(PhaseFailed, err)
 }

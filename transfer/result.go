@@ -9,9 +9,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// FindResult completes a new transfer whose result already exists without a record. Response and
-// validator describe the source; they are empty if the source was not queried. No notifications are
-// sent.
+// FindResult marks a new transfer as completed, because its result already exists at the
+// destination although no record describes it. The arguments response and validator describe the
+// source; they are empty if the source was not queried. No notifications are sent.
 func (s *State) FindResult(there current.Destination, response remote.Response, validator content.Validator) {
 	s.Phase, s.Queued, s.Finished = PhaseCompleted, time.Time{}, s.Created
 	s.Skipped, s.Announced, s.Response = true, true, response

@@ -37,7 +37,8 @@ func TestBackoffDoublesToFiveMinutes(t *testing.T) {
 // storeOutages are the errors from which a store recovers without a change to the transfer.
 var storeOutages = []errcode.Code{errcode.StoreFull, errcode.StoreUnavailable}
 
-// A disk that becomes full or unavailable in the evening is not fixed until the morning.
+// A transfer must wait overnight for its store, because a disk that becomes full or unavailable in
+// the evening is not fixed until the morning.
 func TestWaitsForStoreOverNight(t *testing.T) {
 	for _, code := range storeOutages {
 		start := time.Unix(0, 0)

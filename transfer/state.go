@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Phase is the phase of a transfer. See the diagram in the package documentation; users see its
-// Status.
+// Phase is the phase of a transfer; see the diagram in the package documentation. Users see the
+// result of [Phase.Status] instead.
 type Phase string
 
 // The phases.
@@ -73,7 +73,7 @@ type Traits struct {
 	Checkpoint time.Duration
 }
 
-// UploadRef identifies an unpublished object in the destination's store.
+// UploadRef identifies an upload in the sense of an unpublished object in the destination's store.
 type UploadRef struct{ Name, ID string }
 
 // Generation is one version of the content. Each generation has its own upload, so that parts of
@@ -97,13 +97,13 @@ type Generation struct {
 	Copied bool
 	// ServerSide: the server of the destination copies the content, and the parts have no checksums.
 	ServerSide bool
-	// Token identifies the unpublished object, and Upload is its reference in the store. Both are
-	// empty until the object is begun. Small content has only a token: it is kept in memory, and is
-	// lost if its node dies.
+	// Token identifies the unpublished object, and Upload is the store's reference to that object.
+	// Both are empty until the object is begun. Small content has a Token but no Upload, because it
+	// is kept in memory. Such content is lost if its node dies.
 	Token  string
 	Upload UploadRef
-	// Ledger has the stored parts. Found, which is not recorded, means that an earlier owner stored
-	// some of them.
+	// Ledger tracks the stored parts. Found means that an earlier owner stored some of them; it is
+	// not recorded.
 	Ledger parts.Ledger
 	Found  bool
 	// ServerChecksum is the digest that the server sent for the whole content.
@@ -142,8 +142,8 @@ const maxHistory = 16
 type State struct {
 	Spec   request.Spec
 	Traits Traits
-	// Nonce makes the tokens of uploads unique, even across clusters that use the same ids. It ends
-	// with a hash of the request.
+	// Nonce is part of every Generation.Token, and makes the tokens unique even across clusters
+	// that use the same transfer ids. It ends with a hash of the request.
 	Nonce  string
 	Phase  Phase
 	Pauses []PauseReason
@@ -152,7 +152,8 @@ type State struct {
 	// lost.
 	Session      remote.Session
 	SessionsLost int
-	// Spool is the URL under which a copy between two servers may have spooled its source.
+	// Spool is used by a copy between two servers. It is the URL at which the content of the source
+	// may have been spooled (stored temporarily).
 	Spool string
 	// Answer is the body of the server's response to an upload; AnswerSize is its full length, or
 	// content.UnknownSize.
@@ -160,8 +161,8 @@ type State struct {
 	AnswerSize int64
 	// MaybeDuplicate means that a request that may have been executed was repeated.
 	MaybeDuplicate bool
-	// Begins counts the objects that were begun. MaybeBegun means that an additional, unrecorded
-	// object may exist.
+	// Begins counts the unpublished objects that were created in the store with Begin. MaybeBegun
+	// means that one more object may exist without being recorded.
 	Begins     int
 	MaybeBegun bool
 	// SourceIndex is the source in use: 0 for Source, and 1 and up for the Mirrors. SourcesTried
@@ -169,8 +170,8 @@ type State struct {
 	SourceIndex, SourcesTried int
 	// Restarts counts the restarts at byte 0, and Changes the restarts caused by changed content.
 	Restarts, Changes int
-	// Attempts counts requests. Failures counts consecutive failures without progress beyond
-	// HighWater bytes.
+	// Attempts counts requests. Failures counts consecutive failures without progress. Only
+	// exceeding HighWater, the largest number of bytes moved so far, counts as progress.
 	Attempts, Failures int
 	HighWater          int64
 	// History has the last requests, oldest first.
@@ -288,8 +289,8 @@ func (s *State) SourceURL() string {
 	return s.Spec.Source
 }
 
-// UsesFirstBytes reports whether the bytes at Spec.ContinueFrom may be used. They may not after the
-// content has changed or had a wrong checksum.
+// UsesFirstBytes reports whether the partial download at Spec.ContinueFrom may be used. It may not
+// be used once the content has changed or has had a wrong checksum.
 func (s *State) UsesFirstBytes() bool { return s.Spec.ContinueFrom != "" && s.Changes == 0 }
 
 // SendURL returns the URL for the requests of an upload. If the destination is a folder, the URL is

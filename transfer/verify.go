@@ -33,8 +33,9 @@ func (s *State) Digests() []string {
 // because the object cannot be read before it is published.
 func (s *State) HashesOnTheFly() bool { return !s.Traits.ReadBack && len(s.Digests()) > 0 }
 
-// comparable reports whether the server's digest is checked. A hub's digest always is; any other
-// digest only if checking it does not reduce the number of connections.
+// comparable reports whether the content is checked against the digest that the server sent. A
+// digest from a hub is always checked. Any other digest is checked only if that does not reduce the
+// number of connections.
 func (m *machine) comparable(sum content.Checksum) bool {
 	single := !m.Gen.Resumable || m.Gen.Plan.Count() == 1 || m.wantsSHA256()
 	return m.Traits.ReadBack || single || sum.Algorithm == content.CRC64 || locator.SchemeOf(m.SourceURL()).Hub
@@ -73,7 +74,7 @@ func (s *State) compareServer(found content.Checksum) *errcode.Error {
 		found.Algorithm, want.Digits, found.Digits, s.outcome())
 }
 
-// outcome describes the step that a wrong digest prevents.
+// outcome returns the words with which an error describes the step that a wrong digest prevents.
 func (s *State) outcome() string {
 	if s.Spec.Direction == request.Upload {
 		return "sent"
@@ -81,8 +82,9 @@ func (s *State) outcome() string {
 	return "written to the destination"
 }
 
-// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known. It
-// comes from the bytes whose digest was verified, or from the source's server.
+// ExpectedCRC64 returns the CRC-64/NVME that the bytes sent by a copy must have, if it is known.
+// The value was either computed when the declared digest was verified, or reported by the source's
+// server.
 func (s *State) ExpectedCRC64() (sum content.Checksum, known bool) {
 	if s.HasCRC64 && (s.Spec.HasChecksum() || s.Gen.ServerChecksum.Algorithm != content.CRC64) {
 		return content.CRC64Checksum(s.CRC64), true

@@ -33,7 +33,8 @@ type simulation struct {
 
 	origin origin
 	store  store
-	// body is the version in the last response; memory is content without an upload.
+	// body is the version of the content in the last response. memory holds content that is kept in
+	// memory instead of in an upload.
 	body   int
 	memory []byte
 	// fetching is the upload that Fetch writes to.
@@ -161,7 +162,8 @@ func (w *simulation) crash() {
 	w.apply(Recovered{})
 }
 
-// rest stops the actor of a waiting transfer, which is loaded from its record later.
+// rest simulates stopping the actor of a waiting transfer. The transfer is later loaded from its
+// record.
 func (w *simulation) rest() {
 	if !w.state.Settled() || len(w.todo) > 0 {
 		return
@@ -290,8 +292,8 @@ func (w *simulation) atStore(e Effect) bool {
 	case Begin, ListParts, Digest, CheckDestination:
 		return w.far == nil
 	case Complete:
-		// If the store refused after an unnoticed success, the transfer could not know that it
-		// succeeded.
+		// The store must not refuse after an earlier attempt has succeeded unnoticed, because the
+		// transfer could then never learn of that success.
 		return w.store.published != e.Token
 	}
 	return false

@@ -58,7 +58,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return int(n), nil
 }
 
-// broken returns the error with which the connection fails at the cut.
+// broken returns the error for a body that has delivered Answer.Cut bytes. If Answer.Stall is set,
+// broken waits for that long first.
 func (b *body) broken() error {
 	if b.answer.Stall == 0 {
 		return errcode.Errorf(errcode.Reset, "the connection was reset")

@@ -167,7 +167,7 @@ func (o *Objects) ReadBack(_ context.Context, up storage.Upload, size int64) (io
 	}{io.NewSectionReader(sparse{o, u}, 0, size), io.NopCloser(nil)}, nil
 }
 
-// sparse is the file of an upload: zeros where nothing was stored.
+// sparse reads an unfinished upload like a sparse file: ranges that were not stored read as zeros.
 type sparse struct {
 	objects *Objects
 	*objectUpload

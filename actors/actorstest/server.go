@@ -46,7 +46,7 @@ type ServerFault struct {
 	Cut int64
 	// LostReply executes the request but drops its response.
 	LostReply bool
-	// Forget deletes the session first.
+	// Forget makes the server delete the upload's session before it handles the request.
 	Forget bool
 	// Lie is subtracted from the number of bytes that the server reports to have.
 	Lie int64
@@ -139,7 +139,7 @@ func (f *UploadServer) Read() int64 {
 	return f.read
 }
 
-// begin records a request and applies the faults that come before it.
+// begin records a request and injects the faults that apply before the request is executed.
 func (f *UploadServer) begin(ctx context.Context, u *upload.Upload, op ServerOp, from, size int64) (ServerFault, *upload.Failure) {
 	f.mu.Lock()
 	call := ServerCall{Index: len(f.calls) + 1, Op: op, From: from, Size: size, URL: u.URL}

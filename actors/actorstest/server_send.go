@@ -25,8 +25,8 @@ func (f *UploadServer) Send(ctx context.Context, u *upload.Upload, from int64, p
 	return f.sendChunks(ctx, u, from, p)
 }
 
-// take reads size bytes of the content, passes the received bytes to got, and reports how the
-// request ended.
+// take reads size bytes of the upload's content, starting at offset from, and passes them to the
+// callback got. It returns the failure of the request, or nil.
 func (f *UploadServer) take(ctx context.Context, u *upload.Upload, fault ServerFault, from, size int64, got func([]byte)) *upload.Failure {
 	body, err := u.Open(ctx, from, size)
 	if err != nil {

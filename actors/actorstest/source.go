@@ -43,8 +43,8 @@ type Answer struct {
 // Source serves one content under every URL. It is safe for use by several
 // goroutines.
 type Source struct {
-	// Script returns the Answer for each request; if it is nil, all requests are treated alike.
-	// Index counts requests from 1. Script must not be changed after the first request.
+	// Script returns the Answer for each request; index counts requests from 1. If Script is nil,
+	// all requests are treated alike. Script must not be changed after the first request.
 	Script func(index int, req backend.Request) Answer
 
 	mu           sync.Mutex

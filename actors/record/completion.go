@@ -188,5 +188,6 @@ func openTaskSpec(kind, target string) *task.Spec {
 	return t
 }
 
-// WithoutSecret reports whether a webhook task has no secret, so that secrets are not compared.
+// WithoutSecret reports whether t is a webhook task without a secret. When specs are compared, such
+// a task matches any secret.
 func WithoutSecret(t *task.Spec) bool { return t != nil && t.Kind == task.Webhook && t.Secret == "" }

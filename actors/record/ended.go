@@ -43,8 +43,9 @@ func (w *Store) readEnded(ctx context.Context, page int) (*recordpb.EndedPage, s
 	return m, rec.Version, nil
 }
 
-// UpdateEnded replaces the summaries of some shards in a page; nil removes those of a shard. It
-// retries temporary errors and conflicts with other nodes until ctx ends.
+// UpdateEnded replaces the summaries of the given shards in a page. A nil value removes the
+// summaries of that shard. UpdateEnded retries temporary errors and conflicts with other nodes
+// until ctx ends.
 func (w *Store) UpdateEnded(ctx context.Context, page int, shards map[uint32][]byte) error {
 	for failures := 1; ; failures++ {
 		err := w.updateEnded(ctx, page, shards)

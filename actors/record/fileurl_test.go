@@ -7,7 +7,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Records have literal paths, which earlier versions wrote and still read.
+// File URLs in records hold literal paths, because earlier versions write and read them in that
+// form.
 func TestFileURLsOfRecordsAreLiteral(t *testing.T) {
 	const path = "/d/a%20b 100%"
 	literal := "file://" + path

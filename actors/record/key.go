@@ -18,8 +18,8 @@ const (
 	MemberPrefix = "members/"
 )
 
-// Kind is the kind of a record, and a segment of its key. Kinds must never change, because keys
-// and messages have them.
+// Kind is the kind of a record, and a segment of its key. The values must never change, because
+// they appear in keys and messages.
 type Kind string
 
 // The kinds.

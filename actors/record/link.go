@@ -61,7 +61,7 @@ func decodeLink(m *recordpb.Link) link.Shared {
 	return s
 }
 
-// encodeLink keeps fields of later versions.
+// encodeLink writes s into m. Fields of m that were written by later versions are preserved.
 func encodeLink(m *recordpb.Link, s link.Shared) {
 	m.WriteId, m.Usage, m.Openings = newWriteID(), nil, nil
 	for _, u := range s.Usage {

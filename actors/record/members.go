@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The record of an open completion group lists the most recent members. Earlier members are stored
-// in pages, so that a join does not rewrite all of them. A page is a record with one member per
-// line. A page is ignored if the group's record does not refer to it, which happens when its writer
-// died or no longer owned the group.
+// The record of an open completion group lists only the most recent members. Earlier members are
+// stored in pages, so that adding a member does not rewrite all of them. A page is a record with
+// one member per line. A page that the group's record does not refer to is ignored. Such a page is
+// left behind if its writer died or no longer owned the group.
 //
 // Older versions instead store one marker per member, named after the member.
 

@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/namespace"
 )
 
-// namesIn returns up to limit qualified names of the records in a folder that belong to a namespace,
-// in order, after the given name.
+// namesIn lists the records of namespace ns in folder. It returns up to limit qualified names, in
+// order, starting after the given name.
 func (w *Store) namesIn(ctx context.Context, folder, ns, after string, limit int) (names []string, _ error) {
 	if after != "" {
 		after = folder + after

@@ -183,9 +183,9 @@ func hasNewOption(m *recordpb.Spec) bool {
 	return hasAccount(m) || m.GetLimitRateSchedule() != "" || m.GetTotalRate() != "" || m.GetIgnoreSize()
 }
 
-// accountMark precedes a sealed message whose template has an option that must not be ignored (see
-// hasNewOption). No message begins with this byte, so older versions reject the message instead of
-// ignoring the option.
+// accountMark is a prefix for an encoded message whose transfer template has an option that must
+// not be ignored (see hasNewOption). No valid message begins with this byte, so older versions
+// reject the message instead of ignoring the option.
 const accountMark = "\x00"
 
 // marshalTemplate encodes a message that contains templates, which may be nil.

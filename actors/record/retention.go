@@ -11,9 +11,9 @@ import (
 // this process, which is never set.
 
 const (
-	// OverdueGrace is how long a record is kept that has already expired when it is first seen:
-	// the clock may be wrong, and users have this time to correct it. It is less than a day, so
-	// that nodes which restart every day also delete their records.
+	// OverdueGrace is how long a record is kept if it has already expired when a node first sees
+	// it. The clock may be wrong, and the delay gives users time to correct it. The delay is less
+	// than a day, so that nodes that restart daily still delete their records.
 	OverdueGrace = 12 * time.Hour
 	// maxWait is longer than any backoff of a transfer or task.
 	maxWait = 25 * time.Hour

@@ -13,15 +13,17 @@ import (
 )
 
 // SameSpec reports whether two specs describe the same request, regardless of how unset fields are
-// represented. It ignores the S3 server, which the node chooses; the start time and the trace,
-// which may differ when a command is repeated; and NoShare, which does not affect the result.
+// represented. It ignores the S3 server, because the node chooses it. It ignores the start time and
+// the trace, because they may differ when a command is repeated. It also ignores NoShare, which
+// does not affect the result.
 func SameSpec(a, b *request.Spec) bool {
 	there := *b
 	there.Site, there.Start, there.Traceparent, there.NoShare = a.Site, a.Start, a.Traceparent, a.NoShare
 	there.CreatedBy = a.CreatedBy // a colleague may repeat the request
 	there.Previous = a.Previous   // earlier versions do not set it
 	if !usesFileServer(a) {
-		// Commands add these from the environment, which earlier versions did not.
+		// Ignore these proxies: commands add them from the environment, but commands of earlier
+		// versions did not.
 		there.Network.FTPProxy, there.Network.SFTPProxy = a.Network.FTPProxy, a.Network.SFTPProxy
 	}
 	there.Settings, there.TotalRateKey = a.Settings, a.TotalRateKey
@@ -37,8 +39,8 @@ func usesFileServer(s *request.Spec) bool {
 	return hasOwnProxy(s.RemoteURL()) || slices.ContainsFunc(s.Mirrors, hasOwnProxy)
 }
 
-// needsAnyPair reports whether an upload has a source, a destination or a checksum that versions
-// before format 4 do not know for uploads.
+// needsAnyPair reports whether an upload needs record format 4, because earlier versions do not
+// support its source, destination or checksum for uploads.
 func needsAnyPair(s *request.Spec) bool {
 	to := locator.SchemeOf(s.Destination)
 	return s.Direction == request.Upload && (s.BetweenServers() || to.ServesFiles() && !to.SSH || s.Declared.Algorithm != "")

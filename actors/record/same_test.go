@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Commands send ftp_proxy and all_proxy with every transfer. For HTTP that changes neither the
-// identity of a request nor the format of its record.
+// Commands send ftp_proxy and all_proxy with every transfer. For an HTTP transfer, these settings
+// affect neither the comparison of requests nor the format of the record.
 func TestFileServerProxyCountsForFileServersOnly(t *testing.T) {
 	for name, tc := range map[string]struct {
 		spec   request.Spec

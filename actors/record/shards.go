@@ -14,9 +14,9 @@ import (
 // parallelLists is how many lists are requested in parallel if there is more than one page.
 const parallelLists = 32
 
-// EachShard calls visit with the keys of all given shards, page by page. The shards must be sorted.
-// Usually the first request lists everything; any remaining shards are listed in parallel. Shards
-// are omitted only if ctx ends.
+// EachShard lists the keys of the given shards, which must be sorted, and calls visit for each page
+// of the listing. Usually one request lists all shards; any remaining shards are listed in
+// parallel. Shards are omitted only if ctx ends.
 func (w *Store) EachShard(ctx context.Context, shards []int, visit func(found map[int][]storage.Listed)) {
 	page := func(shards []int) (rest []int) {
 		found, rest := w.listShards(ctx, shards)

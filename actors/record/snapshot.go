@@ -19,8 +19,8 @@ type Snapshot struct {
 	Sequence uint64
 	// ETag changes with every change of the record.
 	ETag string
-	// InFlight is the number of bytes that are not stored or confirmed yet; OnWire the total
-	// number received or sent.
+	// InFlight is the number of bytes that are not stored or confirmed yet. OnWire is the total
+	// number of bytes received or sent.
 	InFlight, OnWire int64
 }
 
@@ -31,7 +31,7 @@ type Moment struct {
 	received        int64
 }
 
-// Moment returns the position of a snapshot.
+// Moment returns the position of s in the order of its transfer's snapshots.
 func (s *Snapshot) Moment() Moment {
 	return Moment{s.Epoch, s.Sequence, max(s.OnWire, s.State.OnWire)}
 }

@@ -40,9 +40,9 @@ type Store struct {
 	Logger  *slog.Logger
 }
 
-// Write writes a record and returns its version, ErrFenced if another owner has written it, or the
-// error of ctx. Everything else is retried until the outcome is known, so that a transfer never
-// continues with an unrecorded state.
+// Write writes a record and returns its new version. It returns ErrFenced if another owner has
+// written the record, or the error of ctx if ctx ends. After any other error it retries until the
+// outcome is known, so that a transfer never continues with an unrecorded state.
 func (w *Store) Write(ctx context.Context, key string, old storage.Version, body []byte) (storage.Version, error) {
 	for failures := 1; ; failures++ {
 		version, err := w.WriteOnce(ctx, key, old, body)
@@ -115,8 +115,9 @@ func (w *Store) WriteOnce(ctx context.Context, key string, old storage.Version, 
 	return version, err
 }
 
-// isWriteConflict reports whether a change can be retried on a newly read record: another writer has
-// won, or the store has refused the write because of a concurrent one.
+// isWriteConflict reports whether a write failed because of another writer: either the record has
+// changed, or the store rejected the write because of a concurrent one. The change can then be
+// retried after reading the record again.
 func isWriteConflict(err error) bool {
 	return storage.IsLost(err) || storage.KindOf(err) == storage.ErrConflict
 }

@@ -36,7 +36,8 @@ func OpenSync(sealed []byte, key string, sealer Sealer) (*tree.Spec, error) {
 	return decodeSyncSpec(b), nil
 }
 
-// SyncWorkID returns the id under which commands are assigned to a sync. No transfer has this id.
+// SyncWorkID returns the id that stands for a sync when a node tracks which command works on which
+// transfer. No transfer has this id.
 func SyncWorkID(name string) string {
 	return namespace.Derive(name, func(name string) string { return syncPrefix + name })
 }

@@ -21,8 +21,9 @@ func EncodeTask(b *recordpb.Task, s *task.State, sealer Sealer) error {
 	return err
 }
 
-// storedTarget returns the part of a task's target that a record has in the clear. The path of a
-// webhook is only in the sealed spec, because a secret in it cannot always be recognized.
+// storedTarget returns the part of a task's target that is stored unencrypted. The path of a
+// webhook URL is stored only in the sealed spec, because the path may contain a secret that cannot
+// be recognized as one.
 func storedTarget(t *task.Spec) string {
 	if t.Kind == task.Webhook {
 		return locator.OriginOf(t.Target())

@@ -25,8 +25,8 @@ import (
 const (
 	// Format is the format of most records, which all nodes of a cluster must know.
 	Format = 1
-	// formatSealedMembers is the format of an open completion group that names its members. Older
-	// versions would look for markers of the members.
+	// formatSealedMembers is the format of an open completion group whose record lists its members.
+	// Older versions would look for a separate marker per member instead.
 	formatSealedMembers = 2
 	// formatFileServers is the format of records that readers of format 2 would handle incorrectly.
 	formatFileServers = 3
@@ -41,7 +41,8 @@ func formatOf(body proto.Message) uint32 {
 		if hasNewOption(b.GetSpec()) {
 			return NewestFormat
 		}
-		// Older versions would ignore that an upload is in place, and rename or send it again.
+		// Older versions do not know that an upload may write its destination in place. They would
+		// rename the file or send it again.
 		if b.GetInPlace() || decodeChecksum(b.GetSpec().GetDeclaredChecksum()).Algorithm == "sha384" {
 			return formatFileServers
 		}
@@ -55,8 +56,9 @@ func formatOf(body proto.Message) uint32 {
 	return Format
 }
 
-// stored is the common part of all records, as read or last written. It holds the version for the
-// next write, which is empty if there is none, and the envelope, whose unknown fields are kept.
+// stored holds the fields common to all records, as last read or written. Version is the version
+// that the next write expects, and is empty if the record does not exist. Unknown fields of
+// Envelope are preserved.
 type stored struct {
 	Key      string
 	Version  storage.Version
@@ -96,8 +98,9 @@ func (r *stored) open(rec storage.Record) ([]byte, error) {
 	return body, nil
 }
 
-// enclose returns the bytes of the next write, with a new write id and sequence and the given
-// format, owner and epoch. Wrote must be called after the write.
+// enclose wraps m in an envelope and returns the bytes for the next write. The envelope has a new
+// write id and sequence number, and the given format, owner and epoch. The caller must call Wrote
+// after the write.
 func (r *stored) enclose(m proto.Message, format uint32, owner *recordpb.Owner, epoch uint64) ([]byte, *recordpb.Envelope, error) {
 	body, err := proto.Marshal(m)
 	if err != nil {

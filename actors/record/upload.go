@@ -13,7 +13,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// The secret part of an upload's record: the URLs of a session can be enough to write to the
+// Part of an upload's record is secret, because the URLs of a session may be enough to write to the
 // server.
 
 // secretOf returns the part of a state that may have credentials.
@@ -184,8 +184,8 @@ func ShownDestination(s *request.Spec) string {
 	return s.Destination
 }
 
-// shownSecret returns the part of a secret that other nodes may show: URLs without queries, and
-// the server's response only if it is requested.
+// shownSecret returns the part of a transfer's secret data that other nodes may display: its URLs
+// without their queries and, if answer is set, the server's response.
 func shownSecret(s *transfer.State, answer bool) *recordpb.Secret {
 	out := &recordpb.Secret{Outgoing: encodeOutgoing(&s.Spec.Outgoing), Session: encodeSession(&s.Session)}
 	o, at := out.Outgoing, out.Session

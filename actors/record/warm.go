@@ -44,8 +44,9 @@ func (w *Store) WarmSets(ctx context.Context, ns, after string, limit int) ([]st
 	return w.namesIn(ctx, WarmPrefix, ns, after, limit)
 }
 
-// ListWarmKeys starts to list the keys of all warm sets. The result waits for the listing and
-// returns the keys that belong to a shard. They are incomplete only if ctx has ended.
+// ListWarmKeys starts listing the keys of all warm sets in the background. The returned function
+// waits for the listing and returns the keys that belong to a shard. The keys are incomplete only
+// if ctx has ended.
 func (w *Store) ListWarmKeys(ctx context.Context) func(shard int) []string {
 	byShard, done := map[int][]string{}, make(chan struct{})
 	panics.Go(ctx, func() {
@@ -72,8 +73,8 @@ func WarmSetNotFound(name string) *errcode.Error {
 	return &errcode.Error{Code: errcode.WarmNotFound, Op: "find warm set", Subject: name, Message: "there is no warm set named " + namespace.Plain(name)}
 }
 
-// OpenWarmSet decodes a warm set. It stores the message, including the fields of later versions, in
-// into.
+// OpenWarmSet decodes a warm set. It also stores the decoded message in the argument into,
+// including any fields of later versions.
 func OpenWarmSet(body *recordpb.WarmSet, name string, into *recordpb.WarmState, sealer Sealer) (warm.State, error) {
 	plain, err := sealer.Open(WarmPrefix+name, body.GetSealed())
 	if err != nil {
@@ -102,7 +103,8 @@ func SealWarmSet(s *warm.State, m *recordpb.WarmState, sealer Sealer) (*recordpb
 	return &recordpb.WarmSet{WriteId: newWriteID(), Sealed: sealed}, err
 }
 
-// SealWarmSetChange encodes new settings, and the secret for a webhook that has none.
+// SealWarmSetChange encodes the new settings of a warm set, together with a secret to use if its
+// webhook has none.
 func SealWarmSetChange(spec warm.Spec, secret string, sealer Sealer) (*recordpb.WarmSetChange, error) {
 	settings, err := SealWarmSet(&warm.State{Spec: spec}, &recordpb.WarmState{}, sealer)
 	if err != nil {

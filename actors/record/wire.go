@@ -178,8 +178,8 @@ func updateEvent(id string, u *clusterpb.Update, sealer Sealer) (transfer.Event,
 	return ev, nil
 }
 
-// EncodeSnapshot encodes the part of a transfer that users may see. Some of an upload's fields are
-// sealed nevertheless; they include the server's response if answer is set.
+// EncodeSnapshot encodes the part of a transfer that users may see. Some fields of an upload are
+// still encrypted. If answer is set, these fields include the server's response.
 func EncodeSnapshot(s *Snapshot, sealer Sealer, answer bool) *clusterpb.Snapshot {
 	state := s.State
 	ranges := state.Gen.Ledger.Ranges()

@@ -16,7 +16,7 @@ type accepted struct {
 	*history.Call
 	at time.Duration
 	// shown is the last state that the API showed, or nil. ended is when a terminal status was
-	// first seen, 0 for never.
+	// first seen, or 0 if none was seen.
 	shown *history.Transfer
 	ended time.Duration
 	// deleted is set if the user deleted the transfer or may have. canceled is set if the user
@@ -63,7 +63,7 @@ func (v *view) acceptedTransfers() map[string]*accepted {
 	return all
 }
 
-// nothingLost checks promise S1.
+// nothingLost checks promise S1: an accepted transfer is never lost.
 func nothingLost(v *view) Result {
 	var r Result
 	for _, id := range slices.Sorted(maps.Keys(v.accepted)) {
@@ -77,7 +77,7 @@ func nothingLost(v *view) Result {
 	return r.of(len(v.accepted), "accepted transfers")
 }
 
-// allComplete checks promise L1.
+// allComplete checks promise L1: a transfer that can complete does so after the faults.
 func allComplete(v *view) Result {
 	var r Result
 	judged := 0
@@ -97,7 +97,7 @@ func allComplete(v *view) Result {
 	return r.of(judged, "transfers that had to complete")
 }
 
-// doomedFail checks promise L2.
+// doomedFail checks promise L2: a transfer that cannot succeed fails.
 func doomedFail(v *view) Result {
 	var r Result
 	judged := 0
@@ -131,7 +131,7 @@ func (v *view) judgeable() iter.Seq2[string, *accepted] {
 // code matches a stable error code.
 var code = regexp.MustCompile(`^[a-z][a-z0-9_]*(\.[a-z0-9_]+)+$`)
 
-// errorsHaveCodes checks promise S8.
+// errorsHaveCodes checks promise S8: each error has a stable code that names its cause.
 func errorsHaveCodes(v *view) Result {
 	var r Result
 	calls, failed := 0, 0

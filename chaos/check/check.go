@@ -45,8 +45,8 @@ func (r *Result) violate(at time.Duration, subject, format string, args ...any) 
 	r.Violations = append(r.Violations, Violation{At: at, Subject: subject, Text: fmt.Sprintf(format, args...)})
 }
 
-// of records how many things the promise was checked against. With a count of 0, the promise is not
-// judged.
+// of records the number and the kind of things that the promise was checked against. If count is 0,
+// the promise is reported as not judged.
 func (r Result) of(count int, things string) Result {
 	if count > 0 {
 		r.Judged = fmt.Sprintf("%d %s", count, things)

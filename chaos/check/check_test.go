@@ -67,8 +67,8 @@ func process(s float64, step string, wanted bool) history.Event {
 	return at(s, history.Event{Process: &history.Process{Step: step, Wanted: wanted}})
 }
 
-// TestPromises uses histories that keep a promise and histories that break it, so that a check that
-// never reports a violation fails.
+// TestPromises runs each check on histories that keep its promise and on histories that break it.
+// This catches a check that never reports a violation.
 func TestPromises(t *testing.T) {
 	type events = []history.Event
 	blind := write(2, "a", 1, "RUNNING")

@@ -10,8 +10,9 @@ import (
 // notices a closed connection only when it writes.
 const overlap = time.Second
 
-// oneByOne checks promise S10. It applies only while kills are the only faults, because a frozen or
-// partitioned node keeps its connections.
+// oneByOne checks promise S10: the members of a serialized transfer group run one at a time. The
+// check applies only while kills are the only faults, because a frozen or partitioned node keeps
+// its connections open.
 func oneByOne(v *view) Result {
 	var r Result
 	judged := 0
@@ -66,7 +67,7 @@ func oneEffect(v *view) Result {
 	return r.of(len(v.Deliveries), "deliveries")
 }
 
-// delivered checks promise L3.
+// delivered checks promise L3: each task is delivered or visibly abandoned.
 func delivered(v *view) Result {
 	taken := map[string]bool{}
 	for _, e := range v.Deliveries {
@@ -90,8 +91,8 @@ func delivered(v *view) Result {
 	return r.of(len(last), "completion groups")
 }
 
-// terminalStays checks promise S6 in API responses and at destinations. Promise S3 covers the
-// records.
+// terminalStays checks promise S6: a completed or canceled transfer stays so. It looks at API
+// responses and destinations; promise S3 covers the records.
 func terminalStays(v *view) Result {
 	var r Result
 	over := map[string]*history.Event{} // the first that showed it completed or canceled

@@ -40,7 +40,8 @@ func terminal(phase string) bool {
 	return phase == "COMPLETED" || phase == "FAILED" || phase == "CANCELED"
 }
 
-// oneOwner checks promise S3.
+// oneOwner checks promise S3: a record has one owner at a time, and each write replaces the
+// previous one.
 func oneOwner(v *view) Result {
 	var r Result
 	for key, writes := range v.written {
@@ -106,8 +107,8 @@ func Measures(h *history.History) []Measure {
 	return slices.DeleteFunc([]Measure{takeover, machine, ready, again}, func(m Measure) bool { return len(m.Values) == 0 })
 }
 
-// takeovers returns, for each transfer that a node was running when it died, the seconds until a
-// later owner wrote the transfer's record.
+// takeovers returns a duration in seconds for each transfer that node was running when it died: the
+// time until a later owner wrote the transfer's record.
 func (v *view) takeovers(node string, at time.Duration) (took []float64) {
 	for _, writes := range v.written {
 		next := slices.IndexFunc(writes, func(e *history.Event) bool { return e.At > at })

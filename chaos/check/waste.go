@@ -7,9 +7,9 @@ import (
 	"godwit/chaos/history"
 )
 
-// spilled is how many extra bytes an origin may serve for one transfer without any fault. They are
-// in the buffers of a connection that is closed mid-response because other connections fetched the
-// rest.
+// spilled is how many extra bytes an origin may serve for one transfer without any fault. Such
+// bytes are lost in the buffers of a connection that is closed mid-response because other
+// connections have fetched the rest.
 const spilled = 8 * mib
 
 // fetched describes the load that a transfer put on its origin.
@@ -20,8 +20,8 @@ type fetched struct {
 	bytes       int64
 	generations map[int]bool
 	// broken counts the responses that the origin aborted on purpose and the parts that the store
-	// rejected. faults counts the faults that affected the transfer, afresh the faults that forced
-	// a restart from the beginning, and pauses the user's pauses.
+	// rejected. faults counts the faults that affected the transfer. afresh counts the faults that
+	// forced a restart from the beginning. pauses counts the pauses that the user requested.
 	broken, faults, afresh, pauses int
 }
 
@@ -89,7 +89,7 @@ func (v *view) fetchedTransfers() map[string]*fetched {
 	return all
 }
 
-// boundedWaste checks promise S4.
+// boundedWaste checks promise S4: only faults make a transfer download bytes twice.
 func boundedWaste(v *view) Result {
 	all := v.fetchedTransfers()
 	var r Result

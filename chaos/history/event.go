@@ -40,8 +40,9 @@ type Run struct {
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`
 	Store    string `json:"store"`
-	// Waste is how many bytes one transfer may fetch again per fault, and PartSize how many per
-	// broken connection. Memory is the maximum resident memory of a node, in bytes.
+	// Waste is how many bytes one transfer may fetch again per fault. PartSize is how many bytes it
+	// may fetch again per broken connection. Memory is the maximum resident memory of a node, in
+	// bytes.
 	Waste    int64 `json:"waste"`
 	PartSize int64 `json:"partSize"`
 	Memory   int64 `json:"memory"`
@@ -49,11 +50,11 @@ type Run struct {
 	Serialized string `json:"serialized"`
 }
 
-// Fault is something that a nemesis did. It lasts from At to End of its event,
-// which is written when it is over.
+// Fault is a fault that a nemesis injected. It lasts from the At to the End of its event. The event
+// is written when the fault is over.
 type Fault struct {
-	// Kind is the kind of the nemesis, such as "kill", "stop", "cut" or "store.unavailable", or one
-	// of the kinds that checks know.
+	// Kind is the kind of the fault, such as "kill", "stop", "cut" or "store.unavailable". The
+	// kinds that checks treat specially have constants, such as FaultKill.
 	Kind string `json:"kind"`
 	// Nodes are the affected nodes; empty for a fault of a server.
 	Nodes []string `json:"nodes,omitempty"`

@@ -13,8 +13,8 @@ type History struct {
 	Run Run
 	// Events holds all events, ordered by start time.
 	Events []Event
-	// The events of each kind, in the same order. Faults too are listed when
-	// they began.
+	// These fields hold the events of each kind, in the same order as Events. Faults are also
+	// ordered by start time.
 	Faults, Processes, Calls, Stores, Serves, Deliveries,
 	Looks, Samples, Transfers, Groups, Findings []*Event
 
@@ -26,9 +26,9 @@ type Life struct {
 	Node string
 	// Number counts the lives of that node, from 1.
 	Number int
-	// Start, Ready and End are when the process started, became ready and ended. Ready is 0 if it
-	// never became ready. For a process that was left running, Ended is false and End is the end of
-	// the history.
+	// Start, Ready and End are when the process started, became ready and ended. Ready is 0 if the
+	// process never became ready. If the process was still running at the end of the history, Ended
+	// is false and End is the end of the history.
 	Start, Ready, End time.Duration
 	Ended             bool
 	// Code and Wanted describe the end of the process, as in [Process].
@@ -111,13 +111,13 @@ func (h *History) End() time.Duration {
 // Until is when an event was over: its End, or its At when it has none.
 func (e *Event) Until() time.Duration { return max(e.At, e.End) }
 
-// Nodes are the names of all nodes that had a life, sorted.
+// Nodes returns the sorted names of all nodes that were ever started.
 func (h *History) Nodes() []string { return slices.Sorted(maps.Keys(h.lives)) }
 
 // Lives returns the lives of a node, in order.
 func (h *History) Lives(node string) []Life { return h.lives[node] }
 
-// LifeAt is the life of a node at a moment, nil when it had none.
+// LifeAt returns the process that a node was running at the given time, or nil if there was none.
 func (h *History) LifeAt(node string, at time.Duration) *Life {
 	all := h.lives[node]
 	for i := range slices.Backward(all) {

@@ -7,7 +7,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// Running is one life of a node, under any driver. [Process] implements it.
+// Running is one process of a node, from its start to its exit, under any driver. [Process]
+// implements it.
 type Running interface {
 	// Kill ends the node abruptly, like a power failure, and waits until it is gone.
 	Kill()

@@ -22,9 +22,9 @@ const (
 	networkGossip = "7482"
 )
 
-// Network consists of a network namespace with its own address for each node, and another namespace
-// for the bridge between them, where the machine's firewall rules do not apply. The harness and its
-// origins are at the gateway.
+// Network gives each node its own network namespace and address. A bridge connects the nodes. It is
+// in a separate namespace, where the machine's firewall rules do not apply. The harness and its
+// origins listen on the gateway address.
 type Network struct {
 	// name is the name of the gateway's interface, and the prefix of the namespace names.
 	name string

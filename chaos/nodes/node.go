@@ -24,8 +24,9 @@ const Glance = 20 * time.Millisecond
 // tailLines is the number of log lines shown for a failure.
 const tailLines = 60
 
-// Node is one member of a cluster, dead or alive. Its name and addresses stay
-// the same over all its lives. Its methods are safe for concurrent use.
+// Node is one member of a cluster, dead or alive. Each process that runs the node is called a life.
+// The node's name and addresses stay the same across lives. Its methods are safe for concurrent
+// use.
 type Node struct {
 	Name string
 	// Number counts nodes from 1.

@@ -42,8 +42,8 @@ var ftpDown = subject{
 		return f
 	},
 	mustComplete: func(f *faults) bool {
-		// Without REST, a short file is indistinguishable from a truncated one. An empty file
-		// always is.
+		// If the server overstates the size and refuses REST, a complete file is indistinguishable
+		// from a truncated one. For an empty file, that is so even with REST.
 		unsure := f.SizeLie == larger && (f.Refuse == "REST" || f.Size == 0 || f.changes() && f.NewSize == 0)
 		return !unsure && fileServerMustComplete(f)
 	},

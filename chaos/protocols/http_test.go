@@ -18,8 +18,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// The variants of an HTTP server. One that redirects has a URL for each version, and the same entity
-// tag and time for both.
+// These methods select the variant of an HTTP server. A server that redirects has a separate URL
+// for each of the two versions, but reports the same entity tag and time for both.
 func (f *faults) redirects() bool { return f.Variant%3 == 0 }
 func (f *faults) sendsETag() bool { return f.Variant%4 != 0 }
 
@@ -39,7 +39,7 @@ var httpDown = subject{
 			if s.redirects() {
 				number, found := strings.CutPrefix(r.URL.Path, "/"+s.name+"/v")
 				if !found {
-					// The versions have the same name in half of the cases.
+					// In half of the cases, the URLs of both versions end in the same file name.
 					name := []string{"", strconv.Itoa(version)}[s.Variant/30]
 					http.Redirect(rw, r, fmt.Sprintf("/%s/v%d/file%s?signature=%d", s.name, version, name, rand.Int()), http.StatusFound)
 					return
@@ -77,7 +77,8 @@ func (w *world) serveHTTP(handle func(http.ResponseWriter, *http.Request, *scena
 	return server.URL
 }
 
-// serveRange responds with a version of the source, under the validators of the tagged version.
+// serveRange responds with the content of the given version of the source, but with the ETag and
+// Last-Modified of the version tagged.
 func serveRange(rw http.ResponseWriter, r *http.Request, s *scenario, version, tagged int) {
 	size, header := int64(len(s.versions[version])), rw.Header()
 	if !s.refuses("validators") {

@@ -183,7 +183,7 @@ func writeSource(s *scenario, path string) error {
 		if !s.InPlace {
 			target += ".new"
 		}
-		// A source that has not changed makes the case easier, not wrong.
+		// Errors are ignored: if the source stays unchanged, the case is easier but still valid.
 		if os.WriteFile(target, s.versions[1], 0o600) == nil && !s.InPlace {
 			_ = os.Rename(target, path)
 		}
@@ -191,9 +191,10 @@ func writeSource(s *scenario, path string) error {
 	return errors.Join(os.WriteFile(path, s.versions[0], 0o600), os.Chtimes(path, time.Time{}, s.began.Add(-time.Hour)))
 }
 
-// settledFiles opens a source before or after its change, never during the change. A file that is
-// being rewritten is empty or half written for a moment, and an upload that starts and ends within
-// that moment rightly sends this third version. Files that are already open see every step.
+// settledFiles opens a source either before or after its change, never during the change. A file
+// that is being rewritten is briefly empty or half written. An upload that started and ended within
+// that moment would correctly send this third version. Files that are already open still see every
+// step of the change.
 type settledFiles struct {
 	*dir.Objects
 	world *world

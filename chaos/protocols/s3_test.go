@@ -35,7 +35,8 @@ var s3Down = subject{
 			}
 			version := s.current()
 			if r.Method == http.MethodGet {
-				// A body that always ends early is an outage, which a transfer waits out for a day.
+				// Correct the length: a body that always ends early would look like an outage, and
+				// the transfer would keep retrying for a day.
 				rw = exactLength{rw, len(s.versions[version])}
 			}
 			serveRange(rw, r, s, version, version)
@@ -88,7 +89,7 @@ var s3Up = subject{
 			store.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodDelete, url, nil))
 			return got.Body.Bytes(), got.Code == http.StatusOK
 		}
-		// A client remembers what a bucket refuses, so each case has its own.
+		// A client remembers which requests a bucket refuses, so each case uses its own bucket.
 		return func(s *scenario, spec *request.Spec) { spec.Destination = "s3://" + s.name + "/object" }
 	},
 }

@@ -26,8 +26,8 @@ const (
 	zero     = "zero"
 	smaller  = "smaller"
 	larger   = "larger"
-	// recent is a time that two versions may share, and future is a time from a wrong clock. An
-	// unstable time differs in each response.
+	// recent is a time that two versions may share. future is a time from a wrong clock. unstable
+	// is a time that differs in each response.
 	recent   = "recent"
 	future   = "future"
 	unstable = "unstable"
@@ -36,16 +36,19 @@ const (
 // faults describes what goes wrong in one case.
 type faults struct {
 	Size int64
-	// Cuts are offsets in the file. Each ends the first response or request that reaches it.
+	// Cuts are the offsets in the file at which the connection breaks. Each offset breaks only the
+	// first response or request that reaches it.
 	Cuts []int64
-	// Variant chooses among the ways in which a protocol's server cuts or changes.
+	// Variant selects one of the protocol's ways to cut a connection or to change the content.
 	Variant          int
 	SizeLie, TimeLie string
-	// ChangeAfter is the number of transferred bytes after which the source gets new content of
-	// NewSize bytes, or negative for never. With InPlace, open responses deliver the new bytes.
+	// ChangeAfter is the number of transferred bytes after which the source gets new content, or
+	// negative if it never does. NewSize is the size of the new content. If InPlace is set,
+	// responses that are already open deliver the new bytes.
 	ChangeAfter, NewSize int64
 	InPlace              bool
-	// Refuse is the optional request that is refused: always, or only its RefuseNth use.
+	// Refuse names an optional request that the server refuses. If RefuseNth is set, the server
+	// refuses only that occurrence of the request.
 	Refuse    string
 	RefuseNth int
 	// Checksum declares the digest of the first version.
@@ -101,9 +104,9 @@ type scenario struct {
 	began    time.Time
 	// onChange, if not nil, is called when the source changes.
 	onChange func()
-	// handedOut: the source was opened.
+	// handedOut is set once the source has been opened.
 	handedOut atomic.Bool
-	// receiving guards sessions, the uploads by tus.
+	// receiving guards sessions, which holds the uploads that use the tus protocol.
 	receiving sync.Mutex
 	sessions  map[string]*tusSession
 
@@ -144,7 +147,8 @@ func (s *scenario) refuses(request string) bool {
 	return s.RefuseNth == 0 || s.uses == s.RefuseNth
 }
 
-// move accounts for n bytes from an offset on. It returns how many of them pass before a cut.
+// move accounts for the transfer of n bytes, starting at offset from. It returns how many of them
+// pass before the connection is cut, and whether it is cut.
 func (s *scenario) move(from, n int64) (passed int64, cut bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +165,8 @@ func (s *scenario) move(from, n int64) (passed int64, cut bool) {
 	return n, cut
 }
 
-// read returns up to n bytes of a file that was opened in a version, and whether a cut follows them.
+// read returns up to n bytes of a file, and reports whether the connection is cut after them.
+// opened is the version that the source had when the file was opened.
 func (s *scenario) read(opened int, from, n int64) (data []byte, cut bool) {
 	content := s.versions[s.visible(opened)]
 	data = content[min(from, int64(len(content))):]
@@ -192,8 +197,8 @@ func (s *scenario) reportedSize(size int) int64 {
 	return int64(size)
 }
 
-// reportedTime returns what the server reports as the time of a version; zero for nothing. The new
-// version is the older one in half of the cases.
+// reportedTime returns the modification time that the server reports for a version, or zero if it
+// reports none. In half of the cases, the new version has the earlier time.
 func (s *scenario) reportedTime(version int) time.Time {
 	step := time.Duration(version*(1-s.Variant%2*2)) * time.Second
 	switch s.TimeLie {

@@ -69,7 +69,8 @@ func operation(r *http.Request, key string) string {
 	return strings.ToLower(r.Method)
 }
 
-// whole reports whether the bodies of a call are small and are inspected.
+// whole reports whether the proxy reads the bodies of a call into memory to inspect them, which it
+// does only for small bodies.
 func (c *call) whole() bool {
 	switch c.seen.Op {
 	case "put", "get":

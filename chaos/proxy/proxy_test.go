@@ -116,7 +116,8 @@ func TestDuplicate(t *testing.T) {
 	}
 }
 
-// TestLimit: calls above the limit are refused. A slow machine only lets more of them pass.
+// TestLimit checks that calls above the limit are refused. On a slow machine more calls pass, which
+// the test allows.
 func TestLimit(t *testing.T) {
 	s := newStage(t)
 	s.Set(proxy.Rule{Do: proxy.Refuse, Limit: 2})

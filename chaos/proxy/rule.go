@@ -23,9 +23,9 @@ type Action string
 const (
 	// Pass injects no fault. Delay still applies.
 	Pass Action = ""
-	// Refuse responds with Status and Code. The call is not forwarded, unless After is set; then
-	// the server executes it first. A Status of 200 comes with an error in the body, as
-	// CompleteMultipartUpload may return.
+	// Refuse responds with Status and Code. If After is set, the server executes the call first;
+	// otherwise the call is not forwarded. With a Status of 200, the error is in the body, as can
+	// happen with CompleteMultipartUpload.
 	Refuse Action = "refuse"
 	// Lose forwards the call and closes the connection without a response.
 	Lose Action = "lose"
@@ -36,8 +36,8 @@ const (
 	Hang Action = "hang"
 	// Truncate forwards the call and ends the response in the middle of its body.
 	Truncate Action = "truncate"
-	// Duplicate forwards the call and responds. It replays a PUT as soon as the same key has been
-	// written again.
+	// Duplicate forwards the call and responds normally. If the call is a PUT, the proxy later
+	// sends it to the server a second time, as soon as another call has written the same key.
 	Duplicate Action = "duplicate"
 )
 
@@ -53,12 +53,12 @@ type Rule struct {
 	// the probability of the fault for a matching call; 0 means always.
 	Nth    int
 	Chance float64
-	// Limit is how many matching calls per second pass before the fault applies; with 0, none are
+	// Limit is how many matching calls per second pass without the fault. If Limit is 0, no call is
 	// exempt.
 	Limit int
 
 	Do Action
-	// After: see Refuse and Hang.
+	// After makes Refuse and Hang forward the call to the server before they inject the fault.
 	After bool
 	// Status is 503 by default. Code defaults to S3's error code for the status.
 	Status int

@@ -209,8 +209,9 @@ type copied struct {
 	body []byte
 }
 
-// repeat keeps a copy of a request that will be replayed. It also replays the earlier copies for
-// the key that this request has written.
+// repeat implements the action Duplicate. It keeps a copy of the request if the rule says to replay
+// it. If the request has written a key, repeat also replays the copies that were kept earlier for
+// that key.
 func (p *Proxy) repeat(c *call, rule *Rule, body []byte, a answer) {
 	var due []copied
 	p.mu.Lock()

@@ -51,8 +51,8 @@ type Origin struct {
 	addr     string
 	mu       sync.Mutex // guards what follows
 	contents map[string]*served
-	// fault affects the responses that begin while it is set, at the ratio given by every. hits has
-	// the affected ids.
+	// fault is injected into responses that begin while it is set. The field every selects them:
+	// with a value of n, each n-th response is affected. hits lists the affected ids.
 	fault  Fault
 	every  int
 	number int
@@ -97,8 +97,8 @@ func (o *Origin) Forget(id string) {
 	delete(o.contents, id)
 }
 
-// Begin injects a fault into responses at a ratio of 1 in every, until End is called. It returns
-// false if another fault is still active.
+// Begin injects a fault into each n-th response, where n is the argument every, until End is
+// called. It returns false if another fault is still active.
 func (o *Origin) Begin(f Fault, every int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

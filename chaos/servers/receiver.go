@@ -50,7 +50,8 @@ type Receiver struct {
 
 	mu    sync.Mutex // guards what follows
 	hooks map[string]*hook
-	// fault is the current fault for deliveries. It applies at the ratio given by every.
+	// fault is the current fault for deliveries. It applies to each n-th delivery, where n is the
+	// field every.
 	fault  Reply
 	every  int
 	number int
@@ -93,7 +94,7 @@ func (r *Receiver) Expect(group string) {
 	}
 }
 
-// Set injects a fault into deliveries at a ratio of 1 in every.
+// Set injects a fault into each n-th delivery, where n is the argument every.
 func (r *Receiver) Set(fault Reply, every int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

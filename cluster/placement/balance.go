@@ -10,8 +10,9 @@ import (
 const (
 	// maxMoves limits the moves of all nodes in one plan.
 	maxMoves = 256
-	// refill is how much extra work a node with free slots may receive, as a multiple of the giving
-	// node's turnover, so that short jobs keep it busy for some seconds.
+	// refill determines how much work a node with free slots may receive beyond those slots, as a
+	// multiple of the giving node's [Load.Turnover]. The extra work keeps the receiving node busy
+	// for some seconds even if the jobs are short.
 	refill = 8
 	// A running job moves only if it has at least minLeft remaining. minLeftToSpread applies
 	// instead if the move only evens out the number of running jobs.
@@ -25,28 +26,31 @@ type Move struct {
 	To    string
 }
 
-// A measure is one reason to move work. It assigns a level to each node and a weight to each
-// shard. A shard moves only if the level of the receiving node stays below the level that the
-// giving node had. Therefore each move lowers the highest level involved, and the way back is never
-// an improvement.
+// A measure is one reason to move work. It assigns each node a level, which expresses how loaded
+// the node is, and each shard a weight, which is the shard's contribution to the load. A shard
+// moves only if the receiving node's new level is below the giving node's old level. Each move
+// therefore lowers the higher of the two levels, and moving the shard back is never an improvement.
 type measure struct {
-	// weight is 0 for a shard that does not move for this reason.
+	// weight returns the weight of a shard, or 0 if this measure gives no reason to move the shard.
 	weight func(Work) int64
-	// side describes a node. limited is set if every node has a rate limit.
+	// side evaluates a node's load under this measure. limited is set if every node has a rate
+	// limit.
 	side func(l Load, limited bool) side
-	// A move must gain the larger of minGain and the fraction relativeGain of the higher level.
+	// The gain of a move is the giving node's old level minus the receiving node's new level. It
+	// must exceed both minGain and relativeGain times the giving node's old level.
 	minGain, relativeGain float64
 }
 
-// side is a node as a measure sees it.
+// side describes a node under one measure, as a giver and as a receiver of shards.
 type side struct {
-	// surplus is the most weight that the node gives away, and shortfall is the weight that it
-	// needs. The last shard may exceed both.
+	// surplus is the maximum weight that the node gives away, and shortfall is the weight that it
+	// wants to receive. The last shard that moves may exceed either amount.
 	surplus, shortfall int64
-	// The level of the node is atLeast/capacity when it gives, and atMost/capacity when it
-	// receives, so that nothing moves if the level is uncertain.
+	// atLeast and atMost are the bounds of the node's load. The node's level is atLeast/capacity
+	// when it gives a shard and atMost/capacity when it receives one, so that uncertainty never
+	// causes a move.
 	atLeast, atMost, capacity int64
-	// refill is the weight that the receiving nodes take beyond their shortfall.
+	// refill is how much weight other nodes may take from this node beyond their shortfall.
 	refill int64
 	// needsSlots limits the jobs that the node accepts to its free capacity.
 	needsSlots bool
@@ -66,7 +70,7 @@ var measures = [measureCount]measure{
 			return queueSide(l, l.WaitingHigh-l.Free()-l.Preemptible-l.Turnover, l.TurnoverHigh)
 		},
 	},
-	// Every node has a rate limit, and one needs more seconds for its work than another.
+	// Every node has a rate limit, and one node needs longer for its remaining bytes than another.
 	{
 		weight: func(w Work) int64 { return when(w.lasts(minLeft), w.Remaining) },
 		side: func(l Load, limited bool) side {
@@ -77,7 +81,7 @@ var measures = [measureCount]measure{
 		},
 		minGain: 0.2, relativeGain: 0.02,
 	},
-	// One node runs more long jobs than another, which has no rate limit.
+	// One node runs more long jobs than another node that has no rate limit.
 	{
 		weight: func(w Work) int64 { return when(w.Waiting == 0 && w.lasts(minLeftToSpread), int64(w.Running)) },
 		side: func(l Load, _ bool) side {
@@ -112,11 +116,11 @@ func queueSide(l Load, length, turnover int) side {
 	}
 }
 
-// Balance returns the shards that the node self should give to others. loads has all nodes that may
-// receive work, including self; work has the movable shards of self.
+// Balance returns the shards that the node self should give to other nodes. loads holds all nodes
+// that may receive work, including self. work holds the movable shards of self.
 //
-// Every node plans the moves of all nodes from their offers, and executes only its own moves. Thus
-// several nodes do not fill the same free slot.
+// Every node plans the moves of all nodes, based on their [Load.Offers], but executes only its own
+// moves. This keeps several nodes from filling the same free slot.
 func Balance(self string, loads map[string]Load, work []Work) []Move {
 	limited := true
 	for _, l := range loads {
@@ -192,8 +196,8 @@ func (p *planner) fullest() (best *party) {
 
 func (n *party) level(weight int64) float64 { return float64(weight) / float64(n.capacity) }
 
-// next returns the node that receives the next shard from a node, nil for none. If this node is
-// the one that gives, next also returns the position of the shard in work.
+// next returns the node that should receive the next shard of the node from, or nil if there is
+// none. If from is the local node, next also returns the index of that shard in work.
 func (p *planner) next(from *party, work []Work) (to *party, at int) {
 	smallest := from.offer.Smallest
 	for _, n := range p.parties {

@@ -132,9 +132,9 @@ func randomModel(r *rand.Rand, jobsPerShard int) model {
 	return c
 }
 
-// With constant work, balancing converges even without the delays that nodes add. If each job has
-// its own shard, no job then waits while a slot is free, and no high-priority job waits while a
-// preemptible job runs.
+// If the work stays constant, balancing converges, even without the delays that real nodes add. If
+// each job has its own shard, then in the final state no job waits while a slot is free, and no
+// high-priority job waits while a preemptible job runs.
 func TestBalanceConverges(t *testing.T) {
 	for seed := range uint64(600) {
 		jobsPerShard := 1 + int(seed%3)

@@ -6,21 +6,22 @@ import "time"
 type Load struct {
 	// Slots is how many jobs the node runs at a time.
 	Slots int
-	// Running jobs have a slot. Waiting jobs need only a slot or a connection to their host;
-	// WaitingHigh of them have high priority.
+	// Running counts the jobs that have a slot. Waiting counts the jobs that lack only a slot or a
+	// connection to their host. WaitingHigh counts the waiting jobs that have high priority.
 	Running, Waiting, WaitingHigh int
 	// Steady counts the running jobs that have not just started. Preemptible counts the running
 	// jobs that would yield their slot to a high-priority job.
 	Steady, Preemptible int
-	// TurnoverHigh is how many slots the high-priority jobs have freed in the time that a move
-	// takes. Turnover is the same count for all other jobs.
+	// TurnoverHigh is how many slots high-priority jobs have freed within a period as long as one
+	// shard move. Turnover is the same count for all other jobs.
 	Turnover, TurnoverHigh int
 	// Remaining is an estimate of the bytes that running and waiting jobs have left. Rate is the
 	// node's limit in bytes per second, 0 for none.
 	Remaining, Rate int64
-	// Closed: the node would pause new work.
+	// Closed is set if the node would pause any new work.
 	Closed bool
-	// Moving: the node has given shards away, and the loads may not show that yet.
+	// Moving is set if the node has just given shards away, which the reported loads may not
+	// reflect yet.
 	Moving bool
 	// Offers summarizes the shards that the node could give away; see [Offers].
 	Offers [measureCount]Offer
@@ -33,8 +34,8 @@ func (l Load) Free() int { return max(0, l.Slots-l.Running) }
 // for a slot.
 func (l Load) room() int { return l.Slots - l.Running - l.Waiting }
 
-// Offer is the weight of a node's movable shards by one measure, both in total and for the smallest
-// shard.
+// Offer summarizes a node's movable shards under one measure. It holds their total weight and the
+// weight of the smallest shard.
 type Offer struct{ Total, Smallest int64 }
 
 // Work is the work in a shard that can move without harm.
@@ -49,7 +50,7 @@ type Work struct {
 
 func (w Work) jobs() int { return w.Running + w.Waiting }
 
-// lasts reports whether every running job takes at least d more.
+// lasts reports whether every running job will keep running for at least d.
 func (w Work) lasts(d time.Duration) bool { return w.Running == 0 || w.Left >= d }
 
 // Offers returns the value of [Load.Offers] for a node's movable shards.

@@ -13,11 +13,13 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Eligible returns, in their original order, the members that may receive work: those that are not
-// dead, draining, cordoned or held. A suspect member keeps its shards; only death moves them. If no
-// member qualifies, the members that are merely held are eligible, because there is no node to wait
-// for when a whole cluster restarts. Failing that, the cordoned members are eligible, because some
-// node must serve the existing records.
+// Eligible returns the members that may receive work, in their original order. These are the
+// members that are not dead, draining, cordoned or held. A suspect member stays eligible and keeps
+// its shards.
+//
+// If no member qualifies, Eligible returns the members that are only held, because there is no
+// other node to wait for when a whole cluster restarts. If there are none either, it returns the
+// cordoned members, because some node must serve the existing records.
 func Eligible(members []Member) []Member {
 	ready := make([]Member, 0, len(members))
 	var held, cordoned []Member
@@ -60,11 +62,11 @@ func OwnerOfKey(members []Member, key string) string {
 	return best(contend(members, keyDomain), []byte(key))
 }
 
-// keyDomain separates keys from shards. Read as the first four bytes of a shard number, it is far
-// beyond any real shard.
+// keyDomain is hashed before a key, so that keys and shard numbers never hash the same input. As
+// the first four bytes of a shard number, it would denote a number far beyond any real shard.
 const keyDomain = "key\x00"
 
-// shardKey appends a shard's number, 8 bytes with the most significant first.
+// shardKey appends a shard's number as 8 bytes in big-endian order.
 func shardKey(to []byte, shard int) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(shard))
 }
@@ -73,7 +75,8 @@ func shardKey(to []byte, shard int) []byte {
 type contender struct {
 	name   string
 	weight float64
-	// hashed is name, a zero byte and the domain; keys are hashed after it.
+	// hashed is the prefix that is hashed before each key. It consists of the name, a zero byte and
+	// the domain.
 	hashed []byte
 }
 

@@ -32,8 +32,9 @@ type Member struct {
 	Draining, Cordoned, Held bool
 	// State is the member's state. SUSPECT and DEAD take precedence over DRAINING.
 	State State
-	// Gone is set if the member's port accepted connections and now refuses them, so its process
-	// has ended unless a firewall rejects them. A dead member without Gone may only be unreachable.
+	// Gone is set if the member's port once accepted connections and now refuses them. Its process
+	// has then ended, unless a firewall causes the refusals. A dead member without Gone may merely
+	// be unreachable.
 	Gone bool
 }
 

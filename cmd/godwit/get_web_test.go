@@ -113,7 +113,8 @@ func TestGetFollowsRedirectsWithLogins(t *testing.T) {
 	if strings.Contains(out, ftptest.Password) {
 		t.Errorf("the password of the redirect is shown: %s", out)
 	}
-	// The login is valid on the FTP server, but was not given for that server.
+	// The FTP server would accept this login, but the user gave it for a different server, so it
+	// must not be sent.
 	if code, out := get(t, url+"/anonymous", "-u", ftptest.User+":"+ftptest.Password); code != 3 {
 		t.Errorf("exit %d: %s", code, out)
 	}

@@ -80,7 +80,7 @@ func TestListSummarySaysWhatWasDownloaded(t *testing.T) {
 	}
 }
 
-// If the node does not catch the signal, the signal ends the test process.
+// The test sends SIGHUP to its own process, which ends unless the node catches the signal.
 func TestHangupDoesNotStopANodeWithoutFiles(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

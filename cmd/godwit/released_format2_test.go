@@ -13,8 +13,9 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// The record types that format 2 added are in the data folder of a second service: a warm set, a
-// link with a budget, and an open completion group with more members than fit in its record.
+// This file covers the record types that format 2 added: a warm set, a link with a budget, and an
+// open completion group with more members than fit in its record. They are in the data folder of a
+// second service.
 
 const (
 	format2Config = "format2.yaml"

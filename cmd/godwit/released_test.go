@@ -30,7 +30,7 @@ import (
 // here is the current folder as a URL, wherever the state was unpacked.
 const here = "file:///proc/self/cwd/"
 
-// released is an unpacked state and the program that uses it.
+// released is the unpacked state that a released version wrote, and the program that runs on it.
 type released struct {
 	*testing.T
 	program, folder string
@@ -145,8 +145,8 @@ func (r *released) finishSets(c *client.Client) {
 	}
 }
 
-// TestWriteReleasedState writes the state of a released version, if the variable names its
-// program.
+// TestWriteReleasedState writes the state of a released version, if an environment variable names
+// the binary of that version.
 func TestWriteReleasedState(t *testing.T) {
 	program := os.Getenv("RELEASED_GODWIT")
 	if program == "" {

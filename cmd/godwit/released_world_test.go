@@ -45,13 +45,14 @@ func releasedFile(name string) []byte {
 
 // releasedServer serves the files below /files/, accepts tus uploads and receives webhooks.
 type releasedServer struct {
-	// half stops each upload and each file half-way, except the files named whole, done and warm.
-	// It also omits the files named missing.
+	// half makes the server stop each upload and each download half-way, except for the files named
+	// whole, done and warm. The file named missing is then not served at all.
 	half bool
 
 	mu     sync.Mutex // guards what follows
 	served map[string]int
-	// again counts the bytes sent from the first MiB, which an interrupted download already has.
+	// again counts the bytes sent from the first MiB of each file. An interrupted download already
+	// has those bytes.
 	again   map[string]int
 	uploads map[string][]byte
 	hooks   int

@@ -39,8 +39,8 @@ interruption or a crash, run the same command again to resume.`,
 		},
 		Args: cobra.ArbitraryArgs,
 	}
-	// This is not cobra's own version flag, whose template makes the linker keep every method of
-	// the program.
+	// Do not use cobra's own version flag, because its template makes the linker keep every method
+	// of the program.
 	version := root.Flags().BoolP("version", "v", false, "show the version")
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
@@ -57,7 +57,8 @@ interruption or a crash, run the same command again to resume.`,
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SetFlagErrorFunc(cli.FlagError)
-	// Defining the flags of all commands takes 3 ms.
+	// Defining the flags of all commands takes 3 ms, so for the following commands only the one
+	// that is called is defined.
 	switch {
 	case len(a.Args) > 0 && a.Args[0] == "get":
 		root.AddCommand(create.NewGet(a))

@@ -27,7 +27,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// The tests wait for processes more than they compute.
+	// Run more tests in parallel, because they mostly wait for processes.
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
 	}

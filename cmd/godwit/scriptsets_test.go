@@ -16,8 +16,8 @@ import (
 	"godwit/protos/godwit/v1/godwitv1connect"
 )
 
-// scriptSets keeps groups, completion groups and tasks. Nothing fires, so an awaited group has
-// either already ended or never ends.
+// scriptSets is a fake that stores groups, completion groups and tasks. No group ever fires, so a
+// group that a script waits for has either already ended or never ends.
 type scriptSets struct {
 	godwitv1connect.UnimplementedCompletionServiceHandler
 	godwitv1connect.UnimplementedGroupServiceHandler
@@ -144,14 +144,15 @@ func (s *scriptSets) ResumeGroup(_ context.Context, r *connect.Request[pb.Resume
 	return s.group(r.Msg.GetName(), func(g *pb.Group) { g.Paused = false })
 }
 
-// MoveTransfer stores the request as the order.
+// MoveTransfer moves nothing. It stores the fields of the request as the group's member order.
 func (s *scriptSets) MoveTransfer(_ context.Context, r *connect.Request[pb.MoveTransferRequest]) (*connect.Response[pb.Group], error) {
 	return s.group(r.Msg.GetName(), func(g *pb.Group) {
 		g.Members.Order = []string{r.Msg.GetId(), r.Msg.GetWhere().String(), r.Msg.GetOther()}
 	})
 }
 
-// CreateCompletionGroup returns a new secret if there is none, once.
+// CreateCompletionGroup generates a secret for a webhook that has none, and returns it in the first
+// response only.
 func (s *scriptSets) CreateCompletionGroup(_ context.Context, r *connect.Request[pb.CreateCompletionGroupRequest]) (*connect.Response[pb.CompletionGroup], error) {
 	g := r.Msg.GetCompletionGroup()
 	if old, err := s.completion(g.GetId(), func(*pb.CompletionGroup) {}); err == nil && !(r.Msg.GetAgain() && old.Msg.GetStatus() == pb.CompletionGroup_DONE) {

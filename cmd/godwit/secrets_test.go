@@ -116,7 +116,8 @@ type secretRun struct {
 	world  *secretWorld
 	ctx    context.Context
 	format string
-	// in has the files with secrets, out the results, data the state.
+	// in is the folder of the files with secrets, out is the folder for results, and data holds the
+	// state.
 	in, out, data string
 	// server is the URL of the service, "" without one.
 	server string

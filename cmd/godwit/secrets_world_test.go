@@ -81,7 +81,7 @@ func (w *secretWorld) makeKeys(t *testing.T) ssh.PublicKey {
 			t.Fatal(err)
 		}
 	}
-	// The seed is part of both forms of the key.
+	// Plant the secret in the seed, which both the TLS and the SSH form of the key contain.
 	private := ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%-32s", plant("privatekey")))
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)

@@ -42,7 +42,7 @@ func TestNewURLGetsCredentialsOnlyOnTheSameServer(t *testing.T) {
 			t.Errorf("%s: the server got %q, want %q", id, got, c.want)
 		}
 	}
-	// A command with a corrected host gives its credentials for that host.
+	// If a command is repeated with a corrected host, its credentials are sent to the new host.
 	out := filepath.Join(t.TempDir(), "a")
 	godwit(slices.Concat([]string{"get", first.URL + "/a", out, "--no-start"}, options)...)
 	godwit(slices.Concat([]string{"get", second.URL + "/a", out}, options)...)

@@ -48,8 +48,8 @@ func TestReleasedSurface(t *testing.T) {
 	}
 }
 
-// newDefaults are the defaults that changed since a release. Together they detect a lost node as
-// quickly as the old defaults.
+// newDefaults lists the flag defaults that have changed since a release. With all the new values, a
+// lost node is detected as quickly as with the old values.
 var newDefaults = strings.NewReplacer(
 	`--gossip-probe-interval - duration, default "500ms"`, `--gossip-probe-interval - duration, default "1s"`,
 	`--gossip-suspicion - int, default "4"`, `--gossip-suspicion - int, default "1"`,
@@ -74,7 +74,8 @@ func surface(t *testing.T) []string {
 	})
 	lines = append(lines, clientSurface(t)...)
 	lines = append(lines, matchesIn(t, "route", "../../node/openapi/openapi.yaml", `(?m)^  '?(/\S+?)'?:$`)...)
-	// A test of package metrics compares the manual with the registry.
+	// Take the metrics from the manual. A test of package metrics checks that the manual matches
+	// the registry.
 	lines = append(lines, matchesIn(t, "metric", "../../docs/*.md", "(?m)^\\| `(godwit_\\w+)")...)
 	slices.Sort(lines)
 	return slices.Compact(lines)

@@ -109,7 +109,8 @@ func TestChartIsValid(t *testing.T) {
 	}
 }
 
-// TestNodesTakeTheConfiguration: a node refuses keys that it does not know.
+// TestNodesTakeTheConfiguration checks that a node accepts the chart's configuration file. A node
+// rejects keys that it does not know.
 func TestNodesTakeTheConfiguration(t *testing.T) {
 	for _, file := range valueFiles(t) {
 		objects := render(t, "--values", file)
@@ -150,7 +151,7 @@ func TestPods(t *testing.T) {
 	want("headless", at(t, objects["Service/"+headless], "spec", "clusterIP"), "None")
 	want("addresses before ready", at(t, objects["Service/"+headless], "spec", "publishNotReadyAddresses"), true)
 	want("token of the service account", at(t, pod, "automountServiceAccountToken"), false)
-	// Service variables would be interpreted as flags.
+	// A node would interpret the environment variables that Kubernetes sets for services as flags.
 	want("variables of services", at(t, pod, "enableServiceLinks"), false)
 	want("user", at(t, pod, "securityContext", "runAsNonRoot"), true)
 	want("system calls", at(t, pod, "securityContext", "seccompProfile", "type"), "RuntimeDefault")
@@ -161,7 +162,7 @@ func TestPods(t *testing.T) {
 	want("scheme", at(t, container, "startupProbe", "httpGet", "scheme"), "HTTPS")
 	grace, _ := at(t, pod, "terminationGracePeriodSeconds").(int)
 	pause, _ := at(t, container, "lifecycle", "preStop", "sleep", "seconds").(int)
-	// docs/maintenance.md: a node stops within 25 s.
+	// According to docs/maintenance.md, a node stops within 25 s.
 	if grace < pause+25 || pause == 0 {
 		t.Errorf("%d s to stop in, of which %d s are a pause", grace, pause)
 	}

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// limits are the constants behind the rows of docs/limits.md: folder and name.
+// limits maps each row of docs/limits.md to the folder and name of the constant that defines the
+// limit.
 var limits = map[string]string{
 	"warm sets":                     "actors.maxWarmSets",
 	"URLs of a set (`--max-items`)": "transfer/warm.defaultItems",

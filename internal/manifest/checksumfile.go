@@ -115,10 +115,11 @@ func (f ChecksumFile) ByPath() (map[string]content.Checksum, *errcode.Error) {
 	return strongest, nil
 }
 
-// Find returns the checksums of a download by the path of its URL or else of its destination, or
-// nil if there are none. Among paths with the same name, the one with the most folders in common
-// takes precedence. If no line has a name, all lines apply. Find fails with checksum.invalid if the
-// best matching lines contradict each other.
+// Find returns the checksums of a download, or nil if there are none. It looks up the path of the
+// source URL first, and then the destination. If several lines have the same file name, the line
+// whose path shares the most folders with the download takes precedence. If no line has a file
+// name, all lines apply. Find fails with checksum.invalid if the best matching lines contradict
+// each other.
 func (f ChecksumFile) Find(source, destination string) (content.Checksums, *errcode.Error) {
 	folder := ""
 	if u, err := url.Parse(source); err == nil {

@@ -63,7 +63,8 @@ const (
 // LooksLikeDigest reports whether a value is meant as a digest, even if it is truncated or mistyped.
 func LooksLikeDigest(value string) bool {
 	if algorithm, digits := cutPrefix(value); algorithm != "" {
-		// A file may be called "md5-test" or "sha256 notes".
+		// A prefix without ":" or "=" is not enough, because a file may be called "md5-test" or
+		// "sha256 notes".
 		explicit := strings.ContainsAny(value[:len(value)-len(digits)], ":=")
 		return explicit || len(digits) >= 22 && strings.Trim(digits, alphanumeric+"+/=") == ""
 	}
@@ -125,8 +126,9 @@ func splitDigests(value string) []string {
 	return values
 }
 
-// addDigest adds the digests of a field to an entry. A digest that cannot be computed is an error if
-// the field promises a check and the entry has no other digest so far.
+// addDigest adds the digests of a field to an entry. A digest with an unsupported algorithm is an
+// error if the field implies that the content will be verified and the entry has no other digest so
+// far.
 func (b *builder) addDigest(e *Entry, f field) error {
 	if isMissing(f.value) {
 		return nil

@@ -40,8 +40,8 @@ func (f field) String() string {
 // isPlainURL reports whether the field's name marks it as the URL of the entry.
 func (f field) isPlainURL() bool { return f.role == roleURL && f.subject == "" }
 
-// file is a group of entries that one field of a row names: usually one entry, or several if the
-// field has URLs that are separated by semicolons.
+// file holds the entries that come from one field of a row. That is usually one entry, but may be
+// several if the field has URLs separated by semicolons.
 type file struct {
 	// source is the index of the field.
 	source  int
@@ -177,8 +177,8 @@ func isHostPath(f field) bool {
 	return found && strings.Contains(strings.Trim(host, "."), ".") && strings.HasSuffix(strings.ToLower(f.label), "ftp")
 }
 
-// splitSources returns the URLs of a field. Semicolons, which URLs may contain, separate URLs only if
-// the field has no scheme or the digest field has as many values.
+// splitSources returns the URLs of a field. A URL may itself contain semicolons, so they separate
+// URLs only if the field has no scheme, or if a digest field has the same number of values.
 func splitSources(f field, fields []field) []string {
 	sources := strings.Split(f.value, ";")
 	if isHostPath(f) {
@@ -281,8 +281,8 @@ func (b *builder) addSize(e *Entry, f field) {
 	}
 }
 
-// name sets the destination of an entry. In JSON, only "name" sets the destination, and without
-// folders.
+// name sets the destination of an entry. In JSON, only the member "name" sets the destination, and
+// the value cannot include folders.
 func (b *builder) name(e *Entry, fields []field, f field) error {
 	isName := func(f field) bool { return strings.EqualFold(f.label, "name") && f.value != "" }
 	switch {

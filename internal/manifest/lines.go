@@ -183,8 +183,8 @@ func unquote(s string) string {
 	return s
 }
 
-// cells splits a line. Commas and semicolons separate cells only if the heading or a quote shows
-// it, because URLs contain them.
+// cells splits a line into cells. URLs may contain commas and semicolons, so these count as
+// separators only if the heading or a quote shows that they are.
 func (p *lineParser) cells(text string) []string {
 	if len(p.columns) < 2 && strings.HasPrefix(text, `"`) && !strings.Contains(text, "\t") {
 		for _, separator := range ",;" {
@@ -196,7 +196,8 @@ func (p *lineParser) cells(text string) []string {
 	for _, mark := range []string{"- ", "* ", "• "} {
 		text = strings.TrimPrefix(text, mark)
 	}
-	// The format of sha256sum with a URL for the name, or the reverse.
+	// Accept the format of sha256sum with a URL in place of the file name, with the two words in
+	// either order.
 	if words := strings.Fields(text); len(p.columns) == 0 && len(words) == 2 && slices.ContainsFunc(words, onServer) && slices.ContainsFunc(words, LooksLikeDigest) {
 		return words
 	}

@@ -36,8 +36,8 @@ type Entry struct {
 // List is the content of a list.
 type List struct {
 	Entries []Entry
-	// Warnings name each unused field that the author may expect to be used, once per field. They
-	// contain no values.
+	// Warnings has one message for each field that is ignored although the list's author may expect
+	// it to be used. The messages do not contain the values of fields.
 	Warnings []string
 	// Metalink reports whether the list is a Metalink document.
 	Metalink bool
@@ -116,8 +116,8 @@ type builder struct {
 	base *url.URL
 	// names caches [parseName].
 	names map[string]fieldName
-	// unreadableSize is set if some size is not a number of bytes, so the other sizes may have a
-	// different unit too.
+	// unreadableSize is set if a size in the list is not a plain number of bytes. The other sizes
+	// may then not be in bytes either.
 	unreadableSize bool
 	// firstEmptyRow is the line of the first row that has no files, 0 for none.
 	firstEmptyRow int

@@ -20,7 +20,8 @@ const (
 	// roleAlgorithm names the algorithm of another field, as "checksum_type" does.
 	roleAlgorithm
 	roleSize
-	// roleOption has the name of an option, which only an indented line can set.
+	// roleOption marks a field that is named like an option. Only an indented line can set an
+	// option.
 	roleOption
 )
 

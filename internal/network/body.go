@@ -33,7 +33,8 @@ type body struct {
 	left   int64
 	err    error
 	closed bool
-	// waited and got are the time and the bytes of the current window.
+	// waited is the time spent in Read during the current rate window, and got is the number of
+	// bytes read in that window.
 	waited time.Duration
 	got    int64
 }
@@ -77,7 +78,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, b.err
 }
 
-// watch is one read under the stall watchdog.
+// watch performs one read, which a watchdog cancels if it stalls.
 func (b *body) watch(p []byte) (int, error) {
 	b.stall.Reset(b.stallAfter)
 	start := time.Now()

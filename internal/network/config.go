@@ -47,11 +47,13 @@ type Config struct {
 	// Policy decides which addresses may be connected to. The zero value is a server policy without
 	// exceptions.
 	Policy egress.Policy
-	// Network has the default proxies for requests that specify none; its other fields are ignored.
-	// The environment is never consulted. A proxy resolves names itself, so the policy checks only
-	// the proxy's own address and, in URLs and redirects, literal addresses, ports, and names that
-	// mean the same everywhere. For all other names, and thus against DNS rebinding, the proxy
-	// needs its own policy.
+	// Network holds the default proxies, for requests that specify none. Its other fields are
+	// ignored, and the environment is never consulted.
+	//
+	// A proxy resolves names itself, which limits what Policy can check. Policy still checks the
+	// proxy's own address. In URLs and redirects, it checks literal addresses, ports, and names
+	// that resolve the same everywhere. To restrict all other names, and to prevent DNS rebinding,
+	// the proxy needs its own policy.
 	Network remote.Network
 	// RootCAs are the trusted CAs, nil for the system's CAs.
 	RootCAs *x509.CertPool

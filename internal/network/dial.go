@@ -32,8 +32,8 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	targets := make([]netip.AddrPort, len(addrs))
 	for i, a := range addrs {
 		targets[i] = netip.AddrPortFrom(a, uint16(n))
-		// One denied address denies the name, because the name's DNS server could control which
-		// address is used.
+		// Deny the name if any of its addresses is denied, because the name's DNS server could
+		// control which address is used.
 		if err := d.config.Policy.CheckAddr(targets[i]); err != nil {
 			return nil, err
 		}

@@ -26,15 +26,16 @@ type Exchange struct {
 	// Response is nil until there is one.
 	Response *http.Response
 	isHEAD   atomic.Bool
-	// The transport's goroutines set the following fields: whether a handshake failed, the
-	// connection in use, and how many bytes were written to the connection before this request.
+	// The transport's goroutines set the following fields. handshakeFailed is set if a TLS
+	// handshake failed. conn is the connection in use. before is the number of bytes written to
+	// conn before this request.
 	handshakeFailed atomic.Bool
 	conn            atomic.Pointer[endConn]
 	before          atomic.Int64
 	// Informed is called for each informational response to an upload.
 	Informed func(status int, header http.Header)
-	// most is how long the server may be silent after receiving the whole request, 0 for no limit.
-	// silence measures this time.
+	// most is how long the server may stay silent after it has received the whole request, or 0 for
+	// no limit. silence is the timer for this limit.
 	most           time.Duration
 	silence        *time.Timer
 	sent, answered atomic.Bool
@@ -67,8 +68,8 @@ func NewExchange(ctx context.Context, host, proxy string) *Exchange {
 	return x
 }
 
-// Expect cancels the exchange if the server is silent for most after receiving the whole request.
-// An informational response counts as activity.
+// Expect sets a response timeout. The exchange is canceled if the server, after receiving the whole
+// request, stays silent for the duration most. An informational response restarts the timeout.
 func (x *Exchange) Expect(most time.Duration) {
 	x.most = most
 	x.silence = time.AfterFunc(most, panics.Guard(x.Context, func() {

@@ -15,15 +15,17 @@ import (
 )
 
 const (
-	// refusalMemory is how long a refused login is not repeated, and acceptanceMemory how long an
-	// accepted login is trusted to work.
+	// refusalMemory is how long a refused login is not tried again. acceptanceMemory is how long an
+	// accepted login is assumed to keep working.
 	refusalMemory    = time.Minute
 	acceptanceMemory = 10 * time.Minute
-	// loginWait is how long other attempts wait for the first attempt. Servers delay a refusal by
-	// seconds. An HTTP request includes its content, so the wait for it is shorter.
+	// loginWait is how long other login attempts wait for the result of the first attempt; servers
+	// delay a refusal by seconds. requestWait is the same for HTTP. It is shorter because an HTTP
+	// attempt also includes the transfer of the request's content.
 	loginWait   = 10 * time.Second
 	requestWait = 3 * time.Second
-	// maxRefusedFolders is the number of folders after which a refusal covers a whole HTTP server.
+	// maxRefusedFolders is in how many folders an HTTP server must refuse a login before the
+	// refusal applies to the whole server.
 	maxRefusedFolders = 3
 	maxLogins         = 4096
 )
@@ -73,7 +75,8 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	defer a.End()
 	err := login()
 	if e, ok := err.(*errcode.Error); ok && e.Code == errcode.Login { //nolint:errorlint // a wrapped refusal is not the result
-		// Some servers refuse a further connection with the reply for a wrong password.
+		// Some servers reject an additional connection with the same reply that they use for a
+		// wrong password.
 		a.refused(e)
 		a.update(func(s *loginState) { s.acceptedAt = time.Time{} })
 	} else if err == nil {
@@ -82,12 +85,13 @@ func (l *Logins) Connect(ctx context.Context, account any, login func() error) e
 	return err
 }
 
-// Request begins an HTTP request to u with a user's headers, or returns the error of an earlier
-// request with the same password. The caller must end the attempt.
+// Request begins a login attempt for an HTTP request to u with a user's headers. If an earlier
+// request with the same password was refused, Request returns that error instead. The caller must
+// end the attempt.
 //
-// Status 401 may concern a single file or method. It therefore applies only to its method, only if
-// the server has accepted no such request, and at first only to the folder of the file, unless
-// wholeServer is set.
+// Status 401 may concern only one file or one method. A refusal therefore blocks only requests with
+// the same method, and only if the server has accepted no such request. Unless wholeServer is set,
+// the refusal at first applies only to the folder of the file.
 func (l *Logins) Request(ctx context.Context, method string, u *url.URL, headers []remote.Header, n remote.Network, wholeServer bool) (*LoginAttempt, *errcode.Error) {
 	if _, password, _ := remote.Login(headers); password == "" {
 		return nil, nil

@@ -64,7 +64,7 @@ func proxyOf(n remote.Network, u *url.URL) (*url.URL, *errcode.Error) {
 		return nil, nil
 	}
 	judge := httpproxy.Config{HTTPProxy: "proxy", HTTPSProxy: "proxy", NoProxy: n.NoProxy}
-	// Package httpproxy knows only the schemes of the web.
+	// Package httpproxy supports only http and https, so map other schemes to one of these.
 	u = &url.URL{Scheme: cmp.Or(locator.SchemeNamed(u.Scheme).Over, "https"), Host: u.Host}
 	used, err := judge.ProxyFunc()(u)
 	// An explicit proxy for all URLs also applies to this machine. A proxy from the environment

@@ -51,8 +51,8 @@ func (d *dialer) race(ctx context.Context, network string, targets []netip.AddrP
 				return r.conn, nil
 			}
 			if firstErr == nil || isOffline(firstErr) {
-				// A missing route for one address family is uninformative if the other family has a
-				// route.
+				// Prefer any other error to "no route", which says little if the other address
+				// family has a route.
 				firstErr = r.err
 			}
 			delay.Reset(0)

@@ -86,7 +86,8 @@ func (c Config) routeTo(n remote.Network, u *url.URL) (routeKey, *errcode.Error)
 	r := routeKey{authorities: n.Authorities, certificate: n.Certificate, key: n.Key, insecure: n.InsecureTLS, proxyInsecure: n.ProxyInsecure}
 	n.NoProxy = cmp.Or(n.NoProxy, c.Network.NoProxy)
 	if proxySetting(n, u.Scheme) == "" {
-		// A request cannot turn off the verification of a proxy whose password is the operator's.
+		// Use the operator's proxy settings. A request must not turn off certificate verification
+		// for a proxy that receives the operator's password.
 		noProxy := n.NoProxy
 		n, r.proxyInsecure = c.Network, c.Network.ProxyInsecure
 		n.NoProxy = noProxy
@@ -193,7 +194,8 @@ func (c Config) route(r routeKey, turns *turns) (*Route, *errcode.Error) {
 	if d.proxy, e = newProxyDialer(d.dialer, r); e != nil {
 		return nil, e
 	}
-	// With HTTP/2, the connection could not detect that the server has stopped reading.
+	// Uploads never use HTTP/2, because the connection could then not detect that the server has
+	// stopped reading.
 	t := &Route{Sources: c.transport(d, c.HTTP2), Uploads: c.transport(d, false), Fresh: c.transport(d, false), proxy: d.proxy}
 	t.Fresh.MaxIdleConnsPerHost = -1
 	if d.proxy != nil {

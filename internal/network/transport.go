@@ -48,8 +48,9 @@ func (t *Transport) Dial(ctx context.Context, n remote.Network, address string) 
 	return t.dialRoute(ctx, r, address, t.config.Policy)
 }
 
-// Admit returns the canonical form of a host:port that does not come from a URL. With relayed, another
-// server makes the connection, and the policy is applied as it is behind a proxy.
+// Admit returns the canonical form of a host:port that does not come from a URL. relayed means that
+// another server makes the connection. In that case Admit also checks the address against the
+// policy, as for a request through a proxy.
 func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	canonical, e := locator.NormalizeRemote(t.scheme+"://"+address+"/f", "network")
 	if e != nil {
@@ -65,8 +66,8 @@ func (t *Transport) Admit(address string, relayed bool) (string, error) {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), strconv.Itoa(locator.SchemeNamed(t.scheme).Port))), err
 }
 
-// DialBeside connects to a different port of the server at host:port, using the same IP address and
-// proxy as the connection control.
+// DialBeside connects to a different port of the server at address (host:port). It uses the same IP
+// address and proxy as control, an existing connection to that server.
 func (t *Transport) DialBeside(ctx context.Context, n remote.Network, control net.Conn, address, port string) (net.Conn, error) {
 	r, e := t.config.routeTo(n, &url.URL{Scheme: t.scheme, Host: address})
 	if e != nil {
@@ -114,8 +115,9 @@ func (t *Transport) TLS(n remote.Network, host string) (*tls.Config, error) {
 	return config, nil
 }
 
-// Login returns the credentials for u. The login in the user's headers applies only to the origin
-// of home, for which it was given. Other origins get the login that the node has for them.
+// Login returns the credentials for u. The login in headers was given for the URL home, and is used
+// only if u has the same origin. Otherwise Login returns the node's configured login for the host
+// of u.
 func (t *Transport) Login(home string, headers []remote.Header, u *url.URL) (name, password string, ok bool) {
 	own, e := url.Parse(home)
 	if e == nil && location.SameOrigin(own, u) {

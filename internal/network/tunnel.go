@@ -38,7 +38,8 @@ func newProxyDialer(d *dialer, r routeKey) (*proxyDialer, *errcode.Error) {
 	}
 	p := &proxyDialer{dialer: d, url: u}
 	if u.Scheme == "https" {
-		// The proxy shares the CAs with the server, but neither the client certificate nor -k.
+		// Verify the proxy with the same CAs as the server. The server's client certificate and the
+		// flag -k do not apply to the proxy.
 		if p.tls, e = tlsConfig(d.config.RootCAs, routeKey{authorities: r.authorities, insecure: r.proxyInsecure}); e != nil {
 			return nil, e
 		}

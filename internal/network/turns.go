@@ -14,13 +14,14 @@ const (
 	// turnPatience is how long a new connection waits for its first response before idle connections
 	// to the same server are closed.
 	turnPatience = 500 * time.Millisecond
-	// turnInterval is the time between two checks, and how long a connection must have been idle.
+	// turnInterval is the time between two checks. It is also how long a connection must have been
+	// idle before a check closes it.
 	turnInterval = 50 * time.Millisecond
 )
 
-// turns keeps idle connections from blocking other connections. Small servers serve one connection, or
-// a few, until the client closes it, and leave the others in the queue of their socket. The zero value
-// is ready.
+// turns keeps idle connections from blocking new connections to the same server. Some small servers
+// handle only one or a few connections at a time, each until the client closes it, and leave
+// further connections waiting in their listen queue. The zero value is ready to use.
 type turns struct {
 	mu      sync.Mutex // guards all queues and places
 	servers map[string]*queue
@@ -41,7 +42,7 @@ type place struct {
 	// ctx is the context of the dial. It is used only to report panics.
 	ctx  context.Context
 	conn io.Closer
-	// served: the server has sent something.
+	// served is set once the server has sent data.
 	served atomic.Bool
 	// idle is set if the connection is open and has no request. since is when idle last changed.
 	idle  bool

@@ -30,7 +30,8 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// wide encodes characters below U+0100 in two bytes, the low one at index low.
+// wide encodes each character of text, which must be below U+0100, in two bytes. low and high are
+// the indexes of the low and the high byte within each pair.
 func wide(text string, low, high int) string {
 	var out strings.Builder
 	for _, r := range text {

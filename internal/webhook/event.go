@@ -15,17 +15,18 @@ type EventType string
 
 // The types of events.
 const (
-	// EventCompletionFinished: a completion group has fired. Its data is the
-	// group with all members.
+	// EventCompletionFinished reports that a completion group has fired. Its data is the group with
+	// all members.
 	EventCompletionFinished EventType = "godwit.completion_group.finished"
-	// EventSyncFinished: a run of a sync has ended. Its data has the status and the counts.
+	// EventSyncFinished reports that a run of a sync has ended. Its data has the status and the
+	// counts.
 	EventSyncFinished EventType = "godwit.sync.finished"
-	// EventNotification: a message for people.
+	// EventNotification carries a message for human readers.
 	EventNotification EventType = "godwit.notification"
 )
 
-// EventContentType is the media type of an event in its JSON form, JSONContentType
-// that of its data.
+// EventContentType is the media type of an event in its JSON form. JSONContentType is the media
+// type of the event's data.
 const (
 	EventContentType = "application/cloudevents+json"
 	JSONContentType  = "application/json"

@@ -25,7 +25,7 @@ func maskSecrets(body []byte, d Delivery) []byte {
 		}
 		forms = append(forms, secret)
 	}
-	// A secret may contain a shorter one.
+	// Mask longer secrets first, because a secret may contain a shorter one.
 	slices.SortFunc(forms, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	for _, form := range forms {
 		if len(form) >= minMasked {

@@ -56,8 +56,9 @@ func signer(secret string) (*webhooks.Webhook, error) {
 	return webhooks.NewWebhookRaw(key)
 }
 
-// messageID returns an id for a header. The signed text joins id, time and body with dots, so a dot
-// in the id could make two messages indistinguishable.
+// messageID returns a form of id that is safe for the webhook-id header. The signed text joins the
+// id, the time and the body with dots, so a dot in the id could make two messages
+// indistinguishable.
 func messageID(id string) string {
 	if !strings.Contains(id, ".") {
 		return id

@@ -22,7 +22,8 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 			return r.isRecord(url) || r.spooled(url) || locator.KeyUnder(folder.Path+path, locator.ReservedPrefix)
 		}
 	}
-	// A listing follows no links, so it reaches a private file only by its real path.
+	// A listing does not follow symbolic links, so it can reach a private file only by the file's
+	// real path.
 	top, hidden := existingPart(folder.Path), map[string]bool{}
 	spool, _ := locator.FilePath(r.Spool)
 	for _, private := range slices.Concat([]string{spool}, r.Private, r.Foreign) {
@@ -33,7 +34,8 @@ func (r Rules) Hidden(folderURL string) func(path string) bool {
 	return func(path string) bool { return hidden[strings.TrimSuffix(path, "/")] }
 }
 
-// realPathBelow returns the path from a folder to a file, which need not exist yet, without links.
+// realPathBelow returns the path of a file relative to a folder, with symbolic links resolved. The
+// file need not exist yet.
 func realPathBelow(folder, file string) (string, bool) {
 	absolute, err := filepath.Abs(file)
 	if err != nil || file == "" {

@@ -73,8 +73,8 @@ func (r Rules) checkIdentity(spec *request.Spec) *errcode.Error {
 	return nil
 }
 
-// usesNodeIdentity reports whether a service signs the requests for a URL with its own credentials. For
-// a remote, that is checked when the remote is changed and when it is used.
+// usesNodeIdentity reports whether a service would sign the requests for a URL with its own
+// credentials. Remotes are not checked here, but when they are changed and when they are used.
 func usesNodeIdentity(url string, a remote.Account) bool {
 	return locator.SchemeOf(url).HasBuckets() && a.Remote == "" && a.S3.Endpoint == "" && !a.S3.Unsigned
 }

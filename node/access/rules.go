@@ -32,8 +32,8 @@ type Rules struct {
 	// Spool is the URL, ending in a slash, where the node stores spooled sources, or "" if there is
 	// no spool.
 	Spool string
-	// HoldsRecords reports whether the object "bucket/key" belongs to the state store; nil if no
-	// object does.
+	// HoldsRecords reports whether the object "bucket/key" belongs to the state store. It is nil if
+	// the state store has no objects.
 	HoldsRecords func(name string) bool
 	// Private are the node's own folders and files, such as its state and its keys. They are refused
 	// even below a root. Paths that do not exist are ignored.
@@ -130,7 +130,8 @@ func (r Rules) checkRead(spec *request.Spec) *errcode.Error {
 	case !spec.Outgoing.Spooled:
 		return r.checkNear(spec.Source, "source.url")
 	case !r.spooled(spec.Source) || r.isRecord(spec.Source):
-		// A spooled source is deleted with its transfer.
+		// Accept only sources that really are in the spool, because a spooled source is deleted
+		// with its transfer.
 		return &errcode.Error{
 			Code: errcode.PathDenied, Op: "create transfer", Field: "source.url",
 			Message: "only what was spooled here is a spooled source",

@@ -46,8 +46,8 @@ func (s *service) CreateCompletionGroup(ctx context.Context, req *connect.Reques
 	return connect.NewResponse(out), nil
 }
 
-// createCompletion creates a group. *made is the secret that was generated for its webhook, or "".
-// It is cleared if the group keeps a different secret.
+// createCompletion creates a completion group. On entry, *made is the secret that was generated for
+// the group's webhook, or "". *made is cleared if the group keeps a different secret.
 func (s *service) createCompletion(ctx context.Context, spec completion.Spec, made *string, again bool) (actors.Completion, bool, error) {
 	create, unsigned := s.sets.CreateCompletion, spec
 	if again {
@@ -60,7 +60,8 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	withoutSecret.Secret = ""
 	unsigned.Task = &withoutSecret
 	if again {
-		// A webhook with the same URL keeps the secret that its receiver knows.
+		// First try without the new secret, so that a webhook with the same URL keeps the secret
+		// that its receiver knows.
 		found, isNew, err := create(ctx, unsigned)
 		if !errors.Is(err, &errcode.Error{Code: errcode.CompletionNotFound}) {
 			*made = ""
@@ -69,7 +70,8 @@ func (s *service) createCompletion(ctx context.Context, spec completion.Spec, ma
 	}
 	found, isNew, err := create(ctx, spec)
 	if errors.Is(err, &errcode.Error{Code: errcode.IDConflict}) {
-		// The same request may have created the group before, with a different secret.
+		// The same request may have created the group before, with a different generated secret, so
+		// try again without a secret.
 		return create(ctx, unsigned)
 	}
 	return found, isNew, err

@@ -88,9 +88,9 @@ func (w *wanted) show(snap *record.Snapshot) *pb.Transfer {
 	return t
 }
 
-// secretOf derives the secret for a webhook that was given none. The same request yields the same
-// secret, so creation is idempotent, and the secret cannot be computed without the key of the
-// cluster. An id in the name must be qualified.
+// secretOf derives a secret from name, for a webhook that was requested without one. The same
+// request yields the same secret, which keeps creation idempotent. The secret cannot be computed
+// without the cluster's key. Any id in name must be qualified with its namespace.
 func (s *service) secretOf(name string) string {
 	m := hmac.New(sha256.New, s.pages.key)
 	m.Write([]byte("secret of " + name))

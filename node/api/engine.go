@@ -16,10 +16,10 @@ import (
 )
 
 // Engine is the API's interface to the system that runs transfers. Its errors are *[errcode.Error]
-// or context errors. All ids and names are qualified, and a method that takes neither works in the
-// namespace of its context.
+// or context errors. All ids and names are qualified with their namespace. A method that takes no
+// id or name works in the namespace of its context.
 type Engine interface {
-	// NewID returns a plain id for a transfer that was requested without an id.
+	// NewID returns a plain (unqualified) id for a transfer that was requested without an id.
 	NewID(ctx context.Context) string
 	// Create creates a transfer from a normalized spec. It is idempotent by id; the bool reports
 	// whether the transfer is new.
@@ -34,11 +34,11 @@ type Engine interface {
 	Inspect(ctx context.Context, spec request.Spec, known content.Validator, read int64) (actors.Inspected, error)
 	// FindResult returns the completed download whose result is current, or nil.
 	FindResult(ctx context.Context, spec request.Spec, adopt bool) (*record.Snapshot, error)
-	// Explain adds sentences about why the transfer does not run.
+	// Explain returns a transfer, together with sentences that explain why it is not running.
 	Explain(ctx context.Context, id string) (*record.Snapshot, []string, error)
 	// Describe describes the content of a download. It waits for the source's response.
 	Describe(ctx context.Context, id string, patience time.Duration) (actors.Content, error)
-	// Read streams the result, following the writer to its end.
+	// Read streams the result. If the result is still being written, Read follows it to its end.
 	Read(ctx context.Context, id string, r actors.ReadOptions) (io.ReadCloser, error)
 	// Watch follows the named transfers, or all transfers, until the watch is closed.
 	Watch(ids []string) Watch
@@ -48,9 +48,9 @@ type Engine interface {
 // ordered by name and start after the given name. Errors are like those of Engine. Pausing,
 // resuming and moving are changes of a group.
 type Sets interface {
-	// CreateCompletion is idempotent by id; the bool reports whether the group is new. A webhook
-	// without a secret matches any secret of an existing group. Such a spec never creates a group,
-	// and fails with completion.not_found instead.
+	// CreateCompletion is idempotent by id; the bool reports whether the group is new. If the
+	// webhook in spec has no secret, it matches an existing group with any secret. If no such group
+	// exists, the call fails with completion.not_found instead of creating one.
 	CreateCompletion(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)
 	// CreateCompletionAgain is like CreateCompletion, but replaces a group that has ended.
 	CreateCompletionAgain(ctx context.Context, spec completion.Spec) (actors.Completion, bool, error)

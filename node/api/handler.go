@@ -38,7 +38,8 @@ type Config struct {
 	// Warm keeps warm sets; nil for a node that has none.
 	Warm WarmSets
 	// Commands and Channels report whether this node's configuration has a task command or a
-	// notification channel with the name. Nil means none. The channel "log" always exists.
+	// notification channel with the given name. A nil function means that there are none. The
+	// channel "log" always exists.
 	Commands, Channels func(name string) bool
 	// Tokens are required of clients; nil disables authentication.
 	Tokens *gate.Tokens
@@ -56,8 +57,8 @@ type Config struct {
 	LoopbackHosts bool
 	// PageKey authenticates page tokens and links; nodes of one cluster share it.
 	PageKey []byte
-	// Started returns why calls cannot be served yet, or nil. Ready returns why the node cannot
-	// serve, or nil; users see this error.
+	// Started returns an error while calls cannot be served yet. Ready returns an error whenever
+	// the node cannot serve; that error is shown to users.
 	Started func() error
 	Ready   func() error
 	// Closing ends streams when it is closed, so that the server can stop.
@@ -163,8 +164,8 @@ func routes(cfg Config, svc *service, guard auth.Guard) http.Handler {
 	return closed
 }
 
-// onDemand builds a handler on first use. The node of a single command needs few handlers, and
-// building all of them would take longer than transferring a small file.
+// onDemand builds a handler on first use. A node that runs for a single command needs few handlers,
+// and building all of them would take longer than transferring a small file.
 func onDemand(make func() http.Handler) http.Handler {
 	made := sync.OnceValue(make)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { made().ServeHTTP(w, r) })

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// Requests and responses have plain ids. The engine has qualified ids, which carry the namespace of the
-// request; package translate makes them plain again.
+// Requests and responses use plain ids. The engine uses qualified ids, which include the namespace
+// of the request. Package translate converts them back to plain ids.
 
 // transferID checks the id of a transfer in a request, and returns its qualified form.
 func transferID(ctx context.Context, id string) (string, *errcode.Error) {
@@ -31,7 +31,7 @@ func transferIDs(ctx context.Context, ids []string) ([]string, *errcode.Error) {
 	return slices.Compact(qualified), nil
 }
 
-// plainTexts returns sentences of the engine with plain ids.
+// plainTexts replaces the qualified ids in texts from the engine with plain ids.
 func plainTexts(ctx context.Context, texts []string) (plain []string) {
 	for _, text := range texts {
 		plain = append(plain, namespace.PlainText(caller.Namespace(ctx), text))

@@ -57,15 +57,16 @@ func (s *service) LinkContent(ctx context.Context, req *connect.Request[pb.LinkC
 	}), nil
 }
 
-// signature authenticates a link to one transfer, by its qualified id. The link is not valid for a
-// later transfer with the same id.
+// signature returns the signature of a link to the content of one transfer, given by its qualified
+// id. The link is not valid for a later transfer with the same id.
 func (s *service) signature(id string, created time.Time, expires string) string {
 	m := hmac.New(sha256.New, s.pages.key)
 	fmt.Fprintf(m, "link to content\n%s\n%d\n%s", id, created.UnixNano(), expires)
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// signed lets requests with a valid signature pass to content, and all others to next.
+// signed passes requests with a valid signature to the handler content, and requests without a
+// signature to next.
 func (s *service) signed(content, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()

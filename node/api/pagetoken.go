@@ -31,7 +31,8 @@ const (
 	maxCursor = 512
 )
 
-// in returns the tokens of the namespace of ctx, which are not valid in others.
+// in returns the pageTokens for the namespace of ctx. Their tokens are not valid in other
+// namespaces.
 func (p pageTokens) in(ctx context.Context) pageTokens {
 	return pageTokens{key: append(slices.Clip(p.key), namespace.Prefix(caller.Namespace(ctx))...)}
 }

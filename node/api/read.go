@@ -16,7 +16,7 @@ import (
 // amount in memory.
 const readChunk = 256 << 10
 
-// ReadTransfer streams the result from an offset, following the writer.
+// ReadTransfer streams the result from an offset, even while the result is still being written.
 func (s *service) ReadTransfer(ctx context.Context, req *connect.Request[pb.ReadTransferRequest], stream *connect.ServerStream[pb.ReadTransferResponse]) error {
 	id, e := transferID(ctx, req.Msg.GetId())
 	if e != nil {

@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Remotes keeps the remotes in the namespace of a context, under their plain names. *remotes.Registry
-// implements it.
+// Remotes stores remotes. Its methods work in the namespace of their context, and take plain
+// (unqualified) names. *remotes.Registry implements it.
 type Remotes interface {
 	backend.Remotes
 	Create(ctx context.Context, r remote.Remote) (remote.Remote, error)

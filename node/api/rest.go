@@ -12,7 +12,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// plain serves GET requests through calls, the handler of all API calls.
+// plain returns the handler of the GET routes, which forwards to calls, the handler of all API
+// calls.
 func (s *service) plain(calls http.Handler, guard auth.Guard) http.Handler {
 	gets := rest.New(rest.Config{
 		Calls: calls, Transfers: s, Failure: s.failure,

@@ -43,8 +43,8 @@ func (k kind[T, M]) remove(ctx context.Context, name string, do func(context.Con
 	return do(ctx, name)
 }
 
-// owned is a kind whose names are unique within a namespace. Its methods take plain names, and pass on
-// qualified ones.
+// owned is a kind of resource that belongs to a namespace, within which its names are unique. Its
+// methods take plain names, and qualify them with the namespace before passing them on.
 type owned[T, M any] struct{ kind[T, M] }
 
 func ownedKind[T, M any](check func(name string) *errcode.Error, name func(T) string, show func(T) *M) owned[T, M] {

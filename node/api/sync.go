@@ -19,8 +19,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// A watch reads its sync at intervals that grow from the first to the last of these times, so that a
-// short run ends without delay.
+// A watch polls its sync at growing intervals, from the first of these durations to the last, so
+// that the end of a short run is reported without delay.
 const (
 	firstSyncPoll = 5 * time.Millisecond
 	lastSyncPoll  = 100 * time.Millisecond
@@ -58,7 +58,8 @@ type syncService struct {
 var _ godwitv1connect.SyncServiceHandler = syncService{}
 
 var (
-	// syncKind shows the current or last run. startedSync shows the run that a request has started.
+	// syncKind responds with the current or last run of a sync. startedSync responds with the run
+	// that the request has started.
 	syncKind = ownedKind(tree.CheckName, func(s *tree.State) string { return s.Spec.Name }, func(s *tree.State) *pb.Sync {
 		return translate.ToSync(s, runOf(s, 0))
 	})

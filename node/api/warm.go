@@ -15,8 +15,8 @@ import (
 // WarmSets is the API's interface to the system that keeps warm sets. Its errors are like those of
 // an [Engine]; an unknown name gives warm.not_found.
 type WarmSets interface {
-	// CreateWarmSet is idempotent by name. It is the only method that takes a plain name. The
-	// secret is for a webhook that has none, and used reports whether the secret was used.
+	// CreateWarmSet is idempotent by name. Unlike the other methods, it takes a plain (unqualified)
+	// name. If the set's webhook has no secret, it gets secret; used reports whether that happened.
 	CreateWarmSet(ctx context.Context, spec warm.Spec, replace bool, secret string) (state warm.State, used bool, err error)
 	WarmSet(ctx context.Context, name string) (warm.State, error)
 	WarmSets(ctx context.Context, after string, limit int) (page []warm.State, more bool, err error)

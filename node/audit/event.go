@@ -93,7 +93,8 @@ func (e *Event) SetAction(action string, kind Kind) {
 // AddTarget records the id or name of a record.
 func (e *Event) AddTarget(id string) { e.update(func(l *line) { l.addTargets(id) }) }
 
-// Fail records the error of a request. An error about rights or limits makes the request a refusal.
+// Fail records the error of a request. If the error is about rights or limits, the request is
+// logged as a refusal.
 func (e *Event) Fail(err error) {
 	e.update(func(l *line) {
 		known, ok := errors.AsType[*errcode.Error](err)

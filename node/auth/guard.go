@@ -22,8 +22,8 @@ const NamespaceHeader = "Godwit-Namespace"
 
 // Guard is safe for concurrent use.
 type Guard struct {
-	// Tokens have the role root. If Tokens is nil, authentication is disabled and every caller has
-	// that role.
+	// Tokens are the bearer tokens that grant the role root. If Tokens is nil, authentication is
+	// disabled and every caller has that role.
 	Tokens *gate.Tokens
 	// Teams is nil for a node that has only the default namespace and no stored tokens.
 	Teams   *teams.Registry
@@ -152,8 +152,8 @@ func (g Guard) identifyOIDC(ctx context.Context, token string) (teams.Identity, 
 	return who, err
 }
 
-// find searches the registry, and retries with a newer copy, because the item may just have been
-// created on another node.
+// find searches the node's copy of the teams registry. If has finds nothing, find retries with a
+// newer copy, because the item may just have been created on another node.
 func (g Guard) find(ctx context.Context, has func(*teams.Snapshot) bool) (bool, error) {
 	s, err := g.Teams.Current(ctx)
 	if err != nil || has(s) {

@@ -14,13 +14,13 @@ import (
 type rights uint
 
 const (
-	// identify needs no namespace, and every role has it.
+	// identify is a right that every role has. It needs no namespace.
 	identify rights = 1 << iota
-	// view is for the status of records, without content.
+	// view is the right to see the status of records, but not content.
 	view
-	// control pauses, resumes and cancels.
+	// control is the right to pause, resume and cancel.
 	control
-	// write creates, changes and removes.
+	// write is the right to create, change and remove.
 	write
 	// read is for content, and for listing and inspecting servers and folders.
 	read
@@ -28,7 +28,7 @@ const (
 	manage
 	// monitor is for metrics and the status of nodes.
 	monitor
-	// operate changes nodes and links.
+	// operate is the right to change nodes and links.
 	operate
 	// configure is for namespaces and bindings.
 	configure

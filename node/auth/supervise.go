@@ -45,8 +45,9 @@ func supervise(ctx context.Context, w http.ResponseWriter, check func(context.Co
 			timer.Reset(recheckInterval)
 		default:
 			cancel(lostRights{err})
-			// A handler that copies a file or waits for a slow client does not look at its context.
-			// Connections without deadlines exist in tests only.
+			// Set deadlines too, because a handler that copies a file or waits for a slow client
+			// does not check its context. Errors are ignored, because only tests have connections
+			// without deadlines.
 			control := http.NewResponseController(w)
 			_ = control.SetReadDeadline(time.Now().Add(farewell))
 			_ = control.SetWriteDeadline(time.Now().Add(farewell))

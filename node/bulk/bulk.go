@@ -31,7 +31,7 @@ const (
 	// concurrently.
 	page     = 1000
 	parallel = 16
-	// maxIDs and maxRefused bound what an [Outcome] names.
+	// maxIDs and maxRefused limit how many ids and how many errors an [Outcome] lists.
 	maxIDs     = 1000
 	maxRefused = 100
 )
@@ -54,7 +54,7 @@ type Outcome struct {
 	Matched int
 	IDs     []string
 	Changed int
-	// Refused are the first errors, by id.
+	// Refused holds the first errors, keyed by transfer id.
 	Refused map[string]*errcode.Error
 }
 

@@ -29,8 +29,8 @@ const loginTimeout = 10 * time.Second
 
 type (
 	welcome struct{ ID string }
-	// query requests the credentials for Server or the login at Host, or reports the cookies that a
-	// response for URL has set.
+	// query is a message from the node to a command. It requests the credentials for Server,
+	// requests the login at Host, or reports the cookies that a response for URL has set.
 	query struct {
 		Number    int
 		Server    *aws.Server
@@ -50,8 +50,9 @@ type (
 	}
 )
 
-// Handler attaches commands until closing is closed, and passes all other requests to next with
-// their command in the context. It must serve only a socket that is private to the user.
+// Handler returns a handler that accepts attach requests and keeps those commands attached until
+// closing is closed. It passes all other requests to next, with the calling command in the context.
+// It must be served only on a socket that is private to the user.
 func (r *Registry) Handler(next http.Handler, closing <-chan struct{}) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != api.AttachPath || req.Header.Get("Upgrade") != Protocol {

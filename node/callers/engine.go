@@ -38,8 +38,10 @@ func (e engine) Replace(ctx context.Context, spec request.Spec, start bool) (sna
 	return snap, err
 }
 
-// create assigns a new transfer to the calling command before the transfer can start. A transfer of
-// another command is assigned only after the request has turned out to refer to that transfer.
+// create calls do and assigns the transfer to the calling command. A new transfer is assigned
+// before do, so that it cannot start unassigned. If another command already works on a transfer
+// with that ID, the transfer is assigned only after do has succeeded, which shows that the request
+// refers to that transfer.
 func (e engine) create(ctx context.Context, spec *request.Spec, replace bool, do func() error) error {
 	c := callerOf(ctx)
 	if c == nil {

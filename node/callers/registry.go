@@ -23,7 +23,8 @@ type Registry struct {
 
 	mu       sync.Mutex // guards the fields below
 	attached map[string]*caller
-	// workers are the commands that have worked on a transfer, by its ID, in order of precedence.
+	// workers maps a transfer ID to the commands that have worked on the transfer, in order of
+	// precedence.
 	workers map[string][]*caller
 }
 
@@ -81,15 +82,15 @@ func (r *Registry) OfRequest(ctx context.Context) *backend.Resolver {
 	return r.nobody
 }
 
-// OfTransfer implements [places.Callers]. It returns the backends of the first command that exists
-// among these: a running command that works on the transfer, a running command with the settings
-// that the transfer was created with, and an ended command that worked on the transfer until it
-// ended.
+// OfTransfer implements [places.Callers]. It returns the backends of one command. The first choice
+// is a running command that works on the transfer. The second is a running command with the
+// settings that the transfer was created with. The third is a command that has ended, but worked on
+// the transfer until then.
 func (r *Registry) OfTransfer(spec *request.Spec) (backends *backend.Resolver, found bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// A command with credentials for a different server is among the workers while its request for
-	// the same ID is being refused.
+	// Skip commands whose credentials are for a different server. Such a command is briefly among
+	// the workers, while its request for the same ID is being refused.
 	workers := slices.DeleteFunc(slices.Clone(r.workers[spec.ID]), func(c *caller) bool { return c.isStranger(spec) })
 	if i := slices.IndexFunc(workers, r.isAttached); i >= 0 {
 		return workers[i].backends, true

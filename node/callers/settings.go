@@ -40,7 +40,7 @@ type SSH struct {
 type Cookies struct {
 	// File has the cookies to begin with, as [cookies.Jar.Load] reads them.
 	File []byte
-	// Shared is as in [cookies.Jar].
+	// Shared has the same meaning as in [cookies.Jar].
 	Shared bool
 	// Store, if not nil, receives the values of Set-Cookie from each response.
 	Store func(u *url.URL, setCookie []string) `json:"-"`
@@ -59,11 +59,13 @@ type Settings struct {
 	// AWSError is the reason why the AWS settings cannot be read, or "".
 	AWSError string
 	SSH      SSH
-	// Hub contains a secret, the token from the environment.
+	// Hub holds the settings for the Hugging Face Hub. They include a secret, the token from the
+	// environment.
 	Hub hf.Config
 	// Netrc is the path of the file from which Secrets.Login reads.
 	Netrc string
-	// Cookies has the other secret, the cookies of the command.
+	// Cookies holds the cookies of the command. They are the only secret here besides the token in
+	// Hub.
 	Cookies Cookies
 	Trust   Trust
 	Umask   fs.FileMode
@@ -99,7 +101,7 @@ func usesSSH(spec *request.Spec) bool {
 	return uses(spec, func(s locator.Scheme) bool { return s.SSH })
 }
 
-// uses reports whether a URL of a transfer, or a mirror, has a capability.
+// uses reports whether has is true for the scheme of any of a transfer's URLs or mirrors.
 func uses(spec *request.Spec, has func(locator.Scheme) bool) bool {
 	return actors.Uses(spec, has) || slices.ContainsFunc(spec.Mirrors, locator.Where(has))
 }

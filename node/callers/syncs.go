@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// Syncs returns syncs that run with the settings of the command that starts or changes them.
+// Syncs wraps next so that each sync runs with the settings of the command that starts or changes
+// it.
 func (r *Registry) Syncs(next api.Syncs) api.Syncs { return syncs{next, r} }
 
 type syncs struct {
@@ -28,7 +29,7 @@ func (s syncs) assign(ctx context.Context, name string, first bool) error {
 	return nil
 }
 
-// then assigns a sync and makes a request.
+// then assigns a sync to the calling command, and then calls request.
 func (s syncs) then(ctx context.Context, name string, request func(context.Context, string) (*tree.State, error)) (*tree.State, error) {
 	if err := s.assign(ctx, name, false); err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// Validity in days of the CA certificate and of the certificates that it signs. Some systems accept
-// at most 825 days for the latter.
+// Validity periods, in days, of the CA certificate and of the certificates that the CA signs. Some
+// systems reject a signed certificate that is valid for more than 825 days.
 const (
 	authorityDays = 3650
 	leafDays      = 730

@@ -55,7 +55,8 @@ type prepared struct {
 	argv    []string
 	timeout time.Duration
 	env     []string
-	// path has no symbolic links; checked is the state of the file when it was checked.
+	// path is the program's path with symbolic links resolved. checked is the file info from the
+	// time of the check.
 	path    string
 	checked os.FileInfo
 }

@@ -73,8 +73,9 @@ func (r *Runner) Run(ctx context.Context, req Request) Result {
 		return Result{Err: e}
 	}
 	exitedItself := supervise(timed, cmd.Process.Pid, r.grace)
-	// The process state also reflects the error of Wait. The exception is a process outside the
-	// group that keeps the output open, which is not a failure of the command.
+	// The error of Wait is ignored, because the process state has the same information. The only
+	// other error is that a process outside the group keeps the output open, which is not a failure
+	// of the command.
 	_ = cmd.Wait()
 	res := Result{Output: out.String()}
 	switch {

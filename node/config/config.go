@@ -32,9 +32,10 @@ type Config struct {
 	DataDir string `yaml:"data-dir"`
 	// APIAddr is host:port of the API, 127.0.0.1:7480 by default.
 	APIAddr string `yaml:"api-addr"`
-	// RemoteAddr and GossipAddr are host:port for other nodes, 127.0.0.1:7481 and :7482 by default.
-	// Advertise is the host at which other nodes reach this node, if that host is different. Join
-	// holds the gossip addresses of some other nodes.
+	// RemoteAddr and GossipAddr are the host:port addresses on which the node listens for other
+	// nodes, by default 127.0.0.1:7481 and 127.0.0.1:7482. Advertise is the host at which other
+	// nodes reach this node, if it differs from the listening host. Join holds the gossip addresses
+	// of some other nodes.
 	RemoteAddr string   `yaml:"remote-addr"`
 	GossipAddr string   `yaml:"gossip-addr"`
 	Advertise  string   `yaml:"advertise"`
@@ -107,8 +108,9 @@ type Config struct {
 	// Issuers are the OpenID Connect providers whose tokens are accepted, by name.
 	Issuers map[string]Issuer `yaml:"issuers"`
 
-	// File is the configuration file. Reload reads it again, for settings that may change while the
-	// node runs. Without a file they are "" and nil.
+	// File is the path of the configuration file, or "" if there is none. Reload reads the file
+	// again, to get the settings that may change while the node runs. Reload is nil if there is no
+	// file.
 	File   string                 `yaml:"-"`
 	Reload func() (Config, error) `yaml:"-"`
 	// Version is shown to users; Logger may be nil.

@@ -127,8 +127,8 @@ func configFields(v reflect.Value) map[string]reflect.Value {
 	return out
 }
 
-// readText fills a field from text, as a flag would: YAML's own types for 012, no or "8" are
-// ignored. Aliases are not followed.
+// readText fills a field by parsing the value's text, as a flag would. The types that YAML itself
+// would give to values such as 012, no or "8" are ignored. Aliases are not followed.
 func readText(key string, value *yaml.Node, field reflect.Value) bool {
 	if list, ok := field.Addr().Interface().(*[]string); ok {
 		return readList(key, value, list)

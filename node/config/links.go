@@ -35,7 +35,8 @@ type Budget struct {
 	// Every is day or month; month by default.
 	Every string `yaml:"every"`
 	From  int    `yaml:"from"`
-	// Reserve is a percentage, "10%".
+	// Reserve is the percentage of the budget, such as "10%", that only transfers with the cost
+	// policy ALWAYS may use.
 	Reserve string `yaml:"reserve"`
 }
 

@@ -70,8 +70,8 @@ func (s StateStore) ObjectConfig(pool *storage.BufferPool) (s3.Config, error) {
 	return cfg.WithEnvironment()
 }
 
-// HoldsObject reports whether the object "bucket/key" is among the records, or might be on a server
-// that normalizes names.
+// HoldsObject reports whether the object "bucket/key" belongs to the state store, or might belong
+// to it on a server that normalizes names.
 func (s StateStore) HoldsObject(name string) bool {
 	return s.Dir == "" && locator.ObjectUnder(name, path.Join(s.S3.Bucket, s.S3.Prefix))
 }
@@ -79,8 +79,8 @@ func (s StateStore) HoldsObject(name string) bool {
 // StateFolder is the default state store, relative to the data folder.
 const StateFolder = "state"
 
-// OpenObjects opens the store of s3:// sources and destinations. If settings of AWS are invalid,
-// only requests to S3 fail, because most commands need none.
+// OpenObjects opens the store of s3:// sources and destinations. Invalid AWS settings are not an
+// error here, because most commands never use S3; they only make requests to S3 fail.
 func (s StateStore) OpenObjects(pool *storage.BufferPool) (*s3.Objects, error) {
 	var objects *s3.Objects
 	cfg, err := s.ObjectConfig(pool)
@@ -100,8 +100,8 @@ const (
 	spoolSuffix = "-spool"
 )
 
-// Spool returns the URL of the spooled sources, with a slash at the end. It is "" for a store that
-// has a bucket for itself.
+// Spool returns the URL of the spooled sources, with a slash at the end. It returns "" if the state
+// store occupies a whole bucket, with no prefix.
 func (s StateStore) Spool() string {
 	switch {
 	case s.Dir != "":

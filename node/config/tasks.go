@@ -18,8 +18,8 @@ import (
 type Channel struct {
 	// Webhook is an https URL, or an http URL with an address in EgressAllow.
 	Webhook string `yaml:"webhook"`
-	// SecretFile holds the secret that deliveries are signed with, whsec_ and
-	// Base64. Without one they are not signed.
+	// SecretFile holds the secret with which deliveries are signed, as "whsec_" followed by Base64.
+	// Without a secret, deliveries are not signed.
 	SecretFile string `yaml:"secret_file"`
 }
 

@@ -12,12 +12,13 @@ import (
 // cost.
 const patientBuffer = 64 << 10
 
-// patient serves a call whose body is a stream of messages. The call may take any time, but each
-// piece must arrive in time.
+// patient serves a call whose body is a stream of messages. The call as a whole has no time limit,
+// but each read of the body must finish within bodyTimeout.
 func patient(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	body := &patientBody{body: r.Body, deadline: http.NewResponseController(w)}
-	// The server's own request keeps its body. From that body the server sees that the request was
-	// not read to its end, and gives the client time to read the error.
+	// Replace the body in a copy of the request. The HTTP server inspects the original body to see
+	// whether the request was read to its end; if it was not, the server gives the client time to
+	// read the error.
 	r = r.WithContext(r.Context())
 	r.Body = struct {
 		io.Reader
@@ -33,7 +34,7 @@ type patientBody struct {
 
 // Read implements [io.Reader]. Time between reads does not count towards the timeout.
 func (b *patientBody) Read(p []byte) (int, error) {
-	// A connection without deadlines exists in tests only.
+	// The error is ignored, because only tests have connections without deadlines.
 	_ = b.deadline.SetReadDeadline(time.Now().Add(bodyTimeout))
 	n, err := b.body.Read(p)
 	if err == nil || errors.Is(err, io.EOF) {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// The HTTP server sees from its own request that the body was not read to its end. Only then does
-// it wait for the client to read the error.
+// The original request must keep its body, from which the HTTP server sees that the request was not
+// read to its end. Only then does the server wait for the client to read the error.
 func TestPatientLeavesTheServersRequest(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader("content"))
 	body, seen := r.Body, ""

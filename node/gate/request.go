@@ -107,8 +107,8 @@ func isIdentity(encodings []string) bool {
 	return true
 }
 
-// checkStream refuses anything that the protocols would accept other than a stream of plain
-// messages. The messages are checked as they arrive.
+// checkStream accepts only a stream of plain messages, and refuses everything else that the
+// protocols would allow. The messages themselves are checked as they arrive.
 func checkStream(r *http.Request, frame framing) *errcode.Error {
 	if !frame.enveloped {
 		return errcode.Errorf(errcode.MediaType, "this method takes a stream: use a content type of Connect's streams or of gRPC")
@@ -126,7 +126,7 @@ func checkStream(r *http.Request, frame framing) *errcode.Error {
 // calls carry only one message.
 func checkBody(w http.ResponseWriter, r *http.Request, frame framing) *errcode.Error {
 	deadline := http.NewResponseController(w)
-	// A connection without deadlines exists in tests only.
+	// The error is ignored, because only tests have connections without deadlines.
 	_ = deadline.SetReadDeadline(time.Now().Add(bodyTimeout))
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxRequest))
 	_ = deadline.SetReadDeadline(time.Time{})

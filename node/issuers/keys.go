@@ -28,8 +28,8 @@ const (
 )
 
 // keySet caches the keys of an issuer, and keeps them while the issuer is unavailable. The
-// library's key set would fetch the keys for every forged token, and without such a fetch would
-// never drop a key.
+// library's key set is not used, because it fetches the keys for every forged token, and otherwise
+// never notices that a key was withdrawn.
 type keySet struct {
 	// read returns a JSON Web Key Set.
 	read func(context.Context) ([]byte, error)

@@ -66,14 +66,15 @@ type CheckConfig struct {
 	Pages pages.Objects
 	// Objects are the stores by scheme, "file" and "s3".
 	Objects map[string]storage.PendingLister
-	// Spool is where sources of uploads are spooled, and Places are where results go. All are URLs
-	// that end in a slash. The buckets that records name are searched too.
+	// Spool is the folder of the spooled sources of uploads. Places are the folders that hold
+	// results. All are URLs that end in a slash. Check searches them for leftovers, and also the
+	// buckets that records name.
 	Spool  string
 	Places []string
 	// Sealer opens secrets; if nil, secrets are not checked.
 	Sealer Opener
-	// Repair deletes leftovers. With Unclaimed it also deletes leftovers whose destination is in no
-	// record, and which may belong to others.
+	// Repair deletes leftovers. If Unclaimed is also set, that includes leftovers whose destination
+	// appears in no record, although they may belong to others.
 	Repair, Unclaimed bool
 }
 

@@ -259,8 +259,8 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// leftovers tests one of each kind: uploads that a record names or may soon name, uploads of an
-// ended transfer, uploads to unknown destinations, and spooled sources.
+// leftovers tests one candidate of each kind: an upload that a record names or may soon name, an
+// upload of an ended transfer, an upload to an unknown destination, and a spooled source.
 func leftovers(t *testing.T, p *testObjects) {
 	w := newTestStore(t)
 	resultName := func(name string) string { return p.results + "/" + name }

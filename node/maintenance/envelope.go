@@ -33,9 +33,10 @@ const (
 	kindUnknown    = "unknown"
 )
 
-// shardsPrefix is the prefix of records in shards, and probePrefix is the prefix of probes. Probes,
-// the table of owners, summaries of ended records and pages of syncs are not exported, because
-// nodes recreate them.
+// shardsPrefix is the key prefix of records in shards, and probePrefix is the key prefix of probes.
+//
+// An export omits probes, the table of owners, summaries of ended records and pages of syncs,
+// because nodes recreate them.
 const (
 	shardsPrefix = "shards/"
 	probePrefix  = "probe/"
@@ -78,8 +79,8 @@ func parseKey(key string) keyInfo {
 	return keyInfo{kind: kindUnknown}
 }
 
-// fault describes an invalid record. Its field newer reports that the only problem is a newer
-// version.
+// fault describes an invalid record. Its field newer reports that the only problem is that a newer
+// version of godwit wrote the record.
 type fault struct {
 	why   string
 	newer bool

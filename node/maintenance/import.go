@@ -112,9 +112,9 @@ func checkEmpty(ctx context.Context, records storage.RecordStore) error {
 	})
 }
 
-// lock writes the cluster record so that no node starts, removes the other records if they are to
-// be replaced, and checks that none is left. The order matters: nodes must not use a store of
-// which only a part was removed.
+// lock first writes the cluster record in a form that prevents nodes from starting. It then removes
+// the other records if replace is set, and checks that none is left. The order matters, because
+// nodes must not use a partly emptied store.
 func lock(ctx context.Context, records storage.RecordStore, cluster *recordpb.Cluster, replace bool) (storage.Version, error) {
 	locked := proto.CloneOf(cluster)
 	locked.Restoring = true

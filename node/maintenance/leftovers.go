@@ -33,9 +33,10 @@ type claims struct {
 	unreadable int
 }
 
-// claimKey identifies an upload both in records and in stores. A partial file is identified by its
-// own name, which is unique regardless of the links that lead to it. An upload in S3 is identified
-// without the mark for missing checksums.
+// claimKey returns a key for an upload that is the same whether the upload was found in a record or
+// in a store. For a partial file, the destination path is left out of the key, because the file's
+// own name is unique whichever links lead to it. For an upload in S3, the id is stripped of the
+// prefix that marks missing checksums.
 func claimKey(scheme, name, id string) string {
 	if locator.SchemeNamed(scheme).IsLocal() {
 		name = ""
@@ -93,11 +94,11 @@ func (c *claims) add(t *recordpb.Transfer) {
 type uploadStatus int
 
 const (
-	// uploadInUse: a record names it, or may soon do so.
+	// uploadInUse means that a record names the upload, or may soon do so.
 	uploadInUse uploadStatus = iota
-	// uploadOrphaned: all transfers to its destination have ended.
+	// uploadOrphaned means that all transfers to the upload's destination have ended.
 	uploadOrphaned
-	// uploadUnclaimed: no record knows the destination.
+	// uploadUnclaimed means that no record names the upload's destination.
 	uploadUnclaimed
 )
 
@@ -170,8 +171,8 @@ func (c *checker) checkLeftovers(ctx context.Context) error {
 	return nil
 }
 
-// explain returns why a candidate is a leftover, "" if it is in use, and whether it may be
-// deleted.
+// explain returns why a candidate is a leftover, and whether it may be deleted. The reason is "" if
+// the candidate is in use.
 func (c *checker) explain(s candidate, claims *claims) (why string, deletable bool) {
 	switch {
 	case s.published != nil && claims.sources[locator.RedactURL(s.url())]:

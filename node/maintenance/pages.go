@@ -9,8 +9,9 @@ import (
 	"godwit/storage/pages"
 )
 
-// checkPages reports pages of syncs that no longer exist. A sync is recorded before its first page
-// is written, and its record is read after the pages were listed.
+// checkPages reports pages whose sync no longer exists. A new sync is never reported by mistake,
+// because it is recorded before its first page is written, and its record is read after the pages
+// were listed.
 func (c *checker) checkPages(ctx context.Context) error {
 	if c.Pages == nil {
 		return nil

@@ -15,7 +15,7 @@ const (
 	// the label otherHosts.
 	shownHosts = 20
 	otherHosts = "other"
-	// knownHosts bounds the hosts that are compared.
+	// knownHosts limits how many hosts are tracked to find the most used ones.
 	knownHosts = 1000
 )
 
@@ -24,7 +24,7 @@ type hostMetrics struct {
 	bytes, errors, throttled *prometheus.CounterVec
 
 	mu sync.Mutex
-	// used is how much a host was used lately: an error weighs as much as a MiB.
+	// used is a score of recent use for each host. An error counts as much as one MiB.
 	used map[string]float64
 	// busy maps each shown host to the end of the backoff that the host requested.
 	busy   map[string]time.Time

@@ -23,7 +23,8 @@ func newNamespaceMetrics(m *Meter) *namespaceMetrics {
 		refused:   m.counter("godwit_namespace_quota_refusals_total", "Transfers that were refused because too many of their namespace wait.", "namespace"),
 		queued:    m.histogram("godwit_namespace_queue_seconds", "Time that a transfer waited for a slot, by namespace.", longTimes, "namespace"),
 	}
-	// The series of other namespaces begin with their first use.
+	// Initialize the series of the default namespace. Those of other namespaces are created at
+	// their first use.
 	for _, direction := range []string{"DOWNLOAD", "UPLOAD"} {
 		n.bytes.WithLabelValues(namespace.Default, direction)
 		for _, phase := range []transfer.Phase{transfer.PhaseQueued, transfer.PhaseRunning} {

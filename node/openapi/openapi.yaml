@@ -313,7 +313,7 @@ paths:
         - CompletionService
   /godwit.v1.CompletionService/RetryCompletionGroup:
     post:
-      description: Creates a group with the failed members and the task of an ended group, retries the members, and enables the new group. Returns the new group.
+      description: Creates a new group from an ended group, with that group's task and failed members. It then retries those members, enables the new group and returns it.
       operationId: RetryCompletionGroup
       requestBody:
         content:
@@ -850,7 +850,7 @@ paths:
         - SyncService
   /godwit.v1.SyncService/VerifySync:
     post:
-      description: 'Compares the destination with the index, without the source, and streams an entry for each file: UNCHANGED, FAILED with the difference, or SKIPPED if the index has no checksum for its content.'
+      description: Compares the destination with the sync's index, without reading the source, and streams an entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference) if it does not, or SKIPPED if the index has no checksum for its content.
       operationId: VerifySync
       requestBody:
         content:
@@ -2616,7 +2616,7 @@ components:
             type: string
           type: array
         matched:
-          description: The number of transfers to which the action applies, and the first 1000 of them.
+          description: matched is the number of transfers to which the action applies. ids lists the first 1000 of them.
           format: int32
           type: integer
         refused:
@@ -2639,7 +2639,7 @@ components:
             type: string
           type: array
         name:
-          description: '"root" for a token of --api-token-file, NAMESPACE/NAME for a token of a namespace, NAME for a token of the cluster, ISSUER:SUBJECT for an OIDC token, and "api" without authentication.'
+          description: The form of the name depends on the credential. It is "root" for a token from --api-token-file, NAMESPACE/NAME for a namespace's token, NAME for a cluster token, and ISSUER:SUBJECT for an OIDC token. Without authentication it is "api".
           type: string
         namespace:
           description: The namespace of this call.
@@ -2761,7 +2761,7 @@ components:
           description: Whether enabling the group starts its IDLE members; true when absent.
           type: boolean
         status:
-          description: 'Output only. OPEN: Accepts members; never fires. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
+          description: 'Output only. OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
           enum:
             - OPEN
             - ENABLED
@@ -3027,11 +3027,11 @@ components:
           description: 'Input only: how the server of this source or destination is reached.'
           writeOnly: true
         remote:
-          description: The remote whose credentials and settings are used; url must be below its root. On input, the url NAME:PATH sets both fields. For the source and the destination only.
+          description: The remote whose credentials and settings are used; url must be below the remote's root. In a request, a url of the form NAME:PATH sets both url and remote. Only the source and the destination can have a remote.
           type: string
         s3:
           $ref: '#/components/schemas/S3Settings'
-          description: For an s3:// source or destination without a remote. With a remote it is output only.
+          description: The S3 settings of an s3:// source or destination. If the endpoint has a remote, this field is output only.
         url:
           description: file:///abs/path, s3://bucket/key, or the URL of a server. A query is never shown again.
           type: string
@@ -3069,7 +3069,7 @@ components:
           description: A device, a pipe or a socket.
           type: boolean
         target:
-          description: The text of a link, if the server reports it.
+          description: The target of a symbolic link, if the server reports it.
           type: string
       type: object
     Error:
@@ -3476,7 +3476,7 @@ components:
           type: string
         statuses:
           items:
-            description: 'OPEN: Accepts members; never fires. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
+            description: 'OPEN: The group accepts members. It does not fire (run its task) in this status. ENABLED: Accepts no more members; waits for its members to end. TRIGGERED: Has decided to run its task. DONE: Its task has succeeded, or it has none. FAILED: Its policy cannot be met, or its task was abandoned.'
             enum:
               - OPEN
               - ENABLED
@@ -3740,7 +3740,7 @@ components:
         statuses:
           description: Filters; all must match.
           items:
-            description: 'IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Has pause reasons; keeps its bytes.'
+            description: 'IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Does not run, for the reasons in pause_reasons. The bytes already transferred are kept.'
             enum:
               - IDLE
               - QUEUED
@@ -3799,7 +3799,7 @@ components:
           description: The member that BEFORE and AFTER refer to.
           type: string
         where:
-          description: 'BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Makes the member the current one. It and all members after it run before the members that preceded it, and running members give up their turns.'
+          description: 'BEFORE: Before or after the member that the field other names. PLAY_FROM_HERE: Skips ahead to the member, as in a playlist. The member and all members after it run before the members that preceded it, and running members give up their turns.'
           enum:
             - FIRST
             - LAST
@@ -3862,13 +3862,13 @@ components:
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         ftpProxy:
-          description: Like http_proxy, for ftp:// and ftps:// URLs and for sftp:// URLs respectively.
+          description: 'Like http_proxy: ftp_proxy applies to ftp:// and ftps:// URLs, and sftp_proxy applies to sftp:// URLs.'
           type: string
         hostKey:
           description: The SHA-256 fingerprint of an SFTP server's host key, in the form SHA256:… that ssh prints. Separate several fingerprints with commas. When empty, the node must already know the key.
           type: string
         httpProxy:
-          description: Proxies that take precedence over proxy for URLs of their schemes. They are never used for the node's own machine. URLs without a proxy in this message use the proxy of the node's configuration.
+          description: Proxies for the URLs of one scheme each. They take precedence over proxy, and are never used for the node's own machine. If this message has no proxy for a URL, the proxy from the node's configuration is used.
           type: string
         httpsProxy:
           type: string
@@ -3985,7 +3985,7 @@ components:
           description: The name of the requester, at most 1024 bytes.
           type: string
         duration:
-          description: At most 31 days; 0 ends an opening. Seconds followed by s, such as 3600s.
+          description: How long the link stays open, at most 31 days. 0 ends the current opening. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         name:
@@ -4017,7 +4017,7 @@ components:
         id:
           type: string
         unattended:
-          description: The caller is only ceasing to work on the transfer. The pause has the reason SYSTEM_POLICY, and another caller that works on the transfer resumes it. Has no effect if a user has paused the transfer.
+          description: 'The pause is not a user''s request: the caller has merely stopped working on the transfer. The pause reason is SYSTEM_POLICY, and any other caller that works on the transfer resumes it. Has no effect if a user has paused the transfer.'
           type: boolean
       type: object
     Presigned:
@@ -4182,7 +4182,7 @@ components:
             $ref: '#/components/schemas/Header'
           type: array
         resumable:
-          description: For a download, ranges work and the validator allows joining responses. For an upload, an interrupted attempt resumes where it stopped.
+          description: Whether the transfer can resume. For a download, this means that the server supports ranges and that its validator (ETag or date) makes it safe to combine responses. For an upload, it means that an interrupted attempt resumes where it stopped.
           type: boolean
         statusCode:
           format: int32
@@ -4252,7 +4252,7 @@ components:
           description: 'The URL of the server. A service never uses its own credentials there: requests are unsigned unless a remote has an access key.'
           type: string
         profile:
-          description: A profile in the AWS files of the command. A service refuses it.
+          description: The name of a profile in the AWS configuration files. Only the command line supports it; a service refuses it.
           type: string
         region:
           type: string
@@ -4291,7 +4291,7 @@ components:
       properties:
         transfer:
           $ref: '#/components/schemas/Transfer'
-          description: 'The template. Its source, destination, label values and group may contain variables: {id} and {destination} of the member, {name} for the last segment of that destination, {group} for the completion group, and {task} for the task. The id of a new transfer is derived from the task and the member.'
+          description: The template for the new transfers. Its source, destination, label values and group may contain variables. {id} and {destination} are those of the member, and {name} is the last segment of that destination. {group} is the completion group, and {task} is the task. The id of a new transfer is derived from the task and the member.
       type: object
     Summary:
       description: Summary has the counts and rates of the cluster.
@@ -4354,7 +4354,7 @@ components:
         cron:
           type: string
         delete:
-          description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written or adopted.'
+          description: 'Nothing is deleted when unspecified. OWN: Deletes only files that this sync has written, or has adopted because they already had the right content.'
           enum:
             - OWN
             - ALL
@@ -4402,7 +4402,7 @@ components:
             - FOLLOW
           type: string
         maxDelete:
-          description: 'The limit above which deletions wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty, approval is needed for more than 10 % and more than 100 files.'
+          description: 'The limit above which deletions wait for approval: a number of files, a percentage of the destination such as "25%", or "off". When empty, approval is needed if the deletions exceed both 10 % and 100 files.'
           type: string
         name:
           description: 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and destination when empty.
@@ -4480,7 +4480,7 @@ components:
           type: string
         template:
           $ref: '#/components/schemas/Transfer'
-          description: 'The two folders as source and destination, and the settings for all files: headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate applies to the whole run.'
+          description: The template for the transfer of each file. Its source and destination are the two folders. Its headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and labels apply to every file. Its limitRate applies to the whole run.
         unlistedFolders:
           description: 'Output only: the number of folders that could not be listed.'
           format: int32
@@ -4678,7 +4678,7 @@ components:
           format: int32
           type: integer
         completionGroup:
-          description: 'The trigger of the task: either this field or the next is set.'
+          description: The completion group that triggered the task. If a transfer triggered it, the next field is set instead.
           type: string
         createTime:
           format: date-time
@@ -4846,7 +4846,7 @@ components:
           type: integer
         continueFrom:
           $ref: '#/components/schemas/Endpoint'
-          description: 'The location of the first bytes of a download, which another program has fetched: file:///abs/path or s3://bucket/key. The bytes are used if their last 64 KiB match the source. If the location is the destination itself, the whole content replaces it.'
+          description: 'The location of a partial download made by another program: file:///abs/path or s3://bucket/key. Its bytes are used as the beginning of the content if their last 64 KiB match the source. If this location is the destination itself, the finished download replaces it.'
         costPolicy:
           enum:
             - DEFAULT
@@ -4976,7 +4976,7 @@ components:
           description: Output only.
           readOnly: true
         randomAccess:
-          description: Fetches first the ranges that readers of the content request; see docs/streaming.md.
+          description: Gives priority to the ranges that clients are reading while the download runs; see docs/streaming.md.
           type: boolean
         recoverableStatuses:
           description: HTTP statuses (400 to 599) that pause the transfer instead of failing it.
@@ -5014,7 +5014,7 @@ components:
           format: date-time
           type: string
         status:
-          description: 'Output only. IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Has pause reasons; keeps its bytes.'
+          description: 'Output only. IDLE: Waits for the start command. QUEUED: Waits for a slot, or for its next attempt. PAUSED: Does not run, for the reasons in pause_reasons. The bytes already transferred are kept.'
           enum:
             - IDLE
             - QUEUED
@@ -5038,7 +5038,7 @@ components:
           $ref: '#/components/schemas/Upload'
           description: How an upload is sent; absent for downloads.
         waitReason:
-          description: 'Output only: what a paused transfer that resumes automatically is waiting for, such as a link. retry_time has the time at which it resumes.'
+          description: 'Output only: what a paused transfer is waiting for, such as a link, if it will resume automatically. retry_time is the time at which it resumes.'
           readOnly: true
           type: string
         warnings:
@@ -5137,7 +5137,7 @@ components:
         id:
           type: string
         limitRate:
-          description: A rate removes the schedule, and a schedule removes the rate.
+          description: Setting a rate removes the rate schedule, and setting a schedule removes the rate.
           format: int64
           type: string
         limitRateSchedule:
@@ -5159,7 +5159,7 @@ components:
         replaceHeaders:
           type: boolean
         startTime:
-          description: A time that has passed lets the transfer run.
+          description: The new start time. A time in the past lets the transfer run.
           format: date-time
           type: string
         url:
@@ -5208,7 +5208,7 @@ components:
           readOnly: true
           type: boolean
         name:
-          description: The name of the content at a destination that ends in a slash, such as "photos/a.jpg". A PUT appends the name to the URL; other protocols send the name to the server.
+          description: The file name to upload under, such as "photos/a.jpg", if the destination ends in a slash. A PUT appends the name to the URL; other protocols send the name to the server.
           type: string
         presigned:
           $ref: '#/components/schemas/Presigned'
@@ -5310,7 +5310,7 @@ components:
           description: 'Output only: why the last run failed as a whole, such as a list that cannot be read. The items stay as they were.'
           readOnly: true
         every:
-          description: 'The schedule: the time from the start of one run to the next, or a cron expression of five fields, by the clock of the node. If neither is set, the set runs when it is created and whenever RunWarmSet is called. Seconds followed by s, such as 3600s.'
+          description: The schedule is either an interval (every), measured from the start of one run to the next, or a cron expression of five fields, evaluated by the node's clock. If neither is set, the set runs when it is created and whenever RunWarmSet is called. Seconds followed by s, such as 3600s.
           pattern: ^-?(0|[1-9][0-9]*)(\.[0-9]{1,9})?s$
           type: string
         items:

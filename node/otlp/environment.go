@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// settings are the settings of OpenTelemetry's environment variables for the exporter. The SDK
-// reads the others: the sampling rate, the resource attributes, and the sizes of queue and
-// batches.
+// settings are the exporter settings from OpenTelemetry's environment variables. The SDK itself
+// reads the variables for the sampling rate, the resource attributes, and the sizes of the queue
+// and of batches.
 type settings struct {
 	endpoint string
 	headers  map[string]string

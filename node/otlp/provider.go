@@ -49,7 +49,7 @@ func Open(node, version string, logger *slog.Logger) *Provider {
 	}
 	client := &http.Client{
 		Transport: http.DefaultTransport.(*http.Transport).Clone(),
-		// The headers are for this collector alone.
+		// Do not follow redirects, because the headers are meant for this collector only.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	e := &exporter{settings: settings, client: client, logger: logger, closing: make(chan struct{}), ctx: ctx}

@@ -95,8 +95,9 @@ func (c *Client) Call(ctx context.Context, addr, incarnation, kind string, body 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotCarriedOut, err)
 	}
-	// For an unknown length the transport allocates a buffer of 512 KiB. With this reader 0 still
-	// means unknown, so even an empty body waits for 100-continue.
+	// Set the length, because for an unknown length the transport allocates a buffer of 512 KiB.
+	// With this reader a length of 0 still means unknown, so even an empty body waits for
+	// 100-continue.
 	req.ContentLength = int64(len(body))
 	deadline, _ := ctx.Deadline()
 	req.Header.Set("Expect", "100-continue")

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// pollInterval is how often the summary is read. The summary shows whether a list may have
-	// changed. Other changes are found after listInterval.
+	// pollInterval is how often the summary is read. A change in the summary means that the list
+	// may have changed. Changes that the summary does not show are found by rereading the list
+	// every listInterval.
 	pollInterval = time.Second
 	listInterval = 10 * time.Second
 )

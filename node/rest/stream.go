@@ -96,7 +96,7 @@ func (s *stream) send(text string) error {
 		s.w.Header().Set("Content-Type", map[format]string{formatLines: "application/x-ndjson", formatEvents: "text/event-stream"}[s.format])
 		s.w.Header().Set("X-Accel-Buffering", "no") // nginx would buffer the stream
 	}
-	// A connection without deadlines exists in tests only.
+	// The error is ignored, because only tests have connections without deadlines.
 	_ = s.control.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if _, err := s.w.Write([]byte(text)); err != nil {
 		return err

@@ -34,11 +34,11 @@ const watchParam = "watch"
 type format int
 
 const (
-	// formatJSON: a single JSON object.
+	// formatJSON is a single JSON object.
 	formatJSON format = iota
 	// formatLines is one JSON object per line, until the client disconnects.
 	formatLines
-	// formatEvents: the same objects as server-sent events.
+	// formatEvents sends the same objects as formatLines, as server-sent events.
 	formatEvents
 )
 

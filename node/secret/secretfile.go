@@ -8,8 +8,8 @@ import (
 )
 
 // Permission bits that a secret file must not have. The secrets key must be readable by its owner
-// only, unless the owner is root and the node is not: Kubernetes and systemd mount secrets for a
-// service with read permission for its group.
+// only. As an exception, the group may read it if root owns it and the node does not run as root,
+// because Kubernetes and systemd mount secrets that way.
 const (
 	OtherBits         os.FileMode = 0o007
 	GroupAndOtherBits os.FileMode = 0o077
@@ -42,7 +42,8 @@ func checkPermissions(path string, info os.FileInfo, forbidden os.FileMode) erro
 	return nil
 }
 
-// forbiddenBits allows the group to read a file of root if this process is not root.
+// forbiddenBits returns the permission bits that a file must not have. It allows group read access
+// if root owns the file and this process does not run as root.
 func forbiddenBits(forbidden os.FileMode, ownedByRoot bool, self int) os.FileMode {
 	if ownedByRoot && self != 0 {
 		return forbidden &^ groupReadBit

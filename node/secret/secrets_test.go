@@ -111,7 +111,8 @@ func FuzzSealerOpen(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Fuzz workers are separate processes, each of which seals the seeds with its own nonces.
+		// Compare the plaintext instead of the sealed bytes, because each fuzz worker is a separate
+		// process that seals the seeds with its own nonces.
 		if name != "name" || string(plain) != "secret" {
 			t.Fatalf("a forged secret opened: %q %x", name, sealed)
 		}
@@ -186,8 +187,8 @@ func TestKeyThatOthersCanReadIsRefused(t *testing.T) {
 	}
 }
 
-// TestGroupMayReadFilesOfRoot: the files of a mounted Secret, or of LoadCredential=, belong to
-// root and are readable by the group of the service.
+// TestGroupMayReadFilesOfRoot covers the files of a mounted Kubernetes Secret and of systemd's
+// LoadCredential=, which belong to root and are readable by the group of the service.
 func TestGroupMayReadFilesOfRoot(t *testing.T) {
 	for _, c := range []struct {
 		forbidden   os.FileMode

@@ -78,8 +78,8 @@ func (s *Watcher) look() {
 	}
 }
 
-// isShort reports whether less than least is free. An existing shortage ends only when a tenth more
-// is free. An unknown amount is not a shortage.
+// isShort reports whether the free amount is below least. If there was already a shortage (before),
+// the threshold is 10% higher. An unknown amount is not a shortage.
 func isShort(free func() (float64, error), least config.ByteSize, before bool) bool {
 	have, err := free()
 	need := float64(least)

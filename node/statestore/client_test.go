@@ -140,7 +140,8 @@ func TestClientRepeatsOnlyRefusedWrites(t *testing.T) {
 	})
 }
 
-// TestClientDropsStaleWrites: a write is not repeated after its precondition has ceased to hold.
+// TestClientDropsStaleWrites checks that a write is not retried once its precondition no longer
+// holds.
 func TestClientDropsStaleWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stale error

@@ -12,8 +12,8 @@ import (
 // maxConcurrency is the limit for concurrent requests while the store does not throttle.
 const maxConcurrency = 256
 
-// turns holds, for each priority, how often a waiting request is skipped before it is served, so
-// that a long backlog slows down lower priorities without starving them.
+// turns holds, for each priority, how many times a waiting request is passed over before it is
+// served. A long backlog therefore slows lower priorities down without starving them.
 var turns = [...]int{storage.PriorityNormal: 0, storage.PriorityCreate: 1, storage.PriorityProgress: 3, storage.PriorityBackground: 15}
 
 // limiter limits the concurrent requests to a store. The limit is halved when the store throttles,
@@ -22,11 +22,11 @@ type limiter struct {
 	mu     sync.Mutex
 	limit  float64
 	active int
-	// round counts reductions of the limit. Requests sent before a reduction cause no further
-	// reduction.
+	// round counts how often the limit was reduced. A request that was sent in an earlier round
+	// causes no further reduction.
 	round  int
 	queues [len(turns)]queue
-	// backlog is when requests last waited while the limit was reduced.
+	// backlog is the last time at which requests had to wait under a reduced limit.
 	backlog time.Time
 }
 
@@ -34,8 +34,8 @@ type limiter struct {
 type queue struct {
 	waiting list.List
 	passed  int
-	// handovers wait in the queue of storage.PriorityNormal, and get every other slot of that
-	// queue.
+	// handovers holds the waiting requests of storage.PriorityHandover. They share the queue of
+	// storage.PriorityNormal, and get every second slot of that queue.
 	handovers    list.List
 	handoverLast bool
 }

@@ -94,7 +94,8 @@ func Check(ctx context.Context, cfg config.Config, buckets []string, repair, unc
 		if err != nil {
 			return err
 		}
-		// The key in the data folder may not be the key of a store in a different folder.
+		// The key in the data folder is only a guess, because a store in a different folder may use
+		// a different key.
 		guess := &guessedKey{sealer: sealer}
 		if check.Sealer = guess; cfg.SecretsKeyFile != "" || at.Dir == filepath.Join(cfg.DataDir, config.StateFolder) && sealer != nil {
 			check.Sealer = sealer

@@ -1,8 +1,9 @@
 // Package teams keeps the namespaces, tokens and bindings of a cluster.
 //
-// They are one record in the state store, of which each node has a copy. The node that changes the
-// record notifies the other nodes. Because that message can be lost, a node also rereads the record
-// while its copy is in use. A node that gets no calls reads nothing.
+// All of them are stored in a single record in the state store, and each node keeps a copy of that
+// record. The node that changes the record notifies the other nodes. Because that message can be
+// lost, a node also rereads the record while its copy is in use. A node that gets no calls reads
+// nothing.
 package teams
 
 import (
@@ -24,8 +25,9 @@ import (
 )
 
 const (
-	// refreshAge is the age at which a copy that is used for credentials is refreshed in the
-	// background. From maxAge on, calls wait for the refresh; this bounds the delay of a revocation.
+	// refreshAge is the age at which the copy is refreshed in the background, when it is used to
+	// check credentials. Once the copy is older than maxAge, calls wait for the refresh. This
+	// limits how long a revoked credential keeps working.
 	refreshAge = 4 * time.Second
 	maxAge     = 7 * time.Second
 	// outageAge is how long a copy is trusted while the state store is unavailable.
@@ -60,7 +62,7 @@ type Config struct {
 type Registry struct {
 	cfg     Config
 	records *record.Store
-	// current has a zero read time until Open has succeeded.
+	// current is the node's copy of the record. Its read time is zero until Open has succeeded.
 	current atomic.Pointer[Snapshot]
 	// store serializes reads and changes, so that an older copy never replaces a newer one.
 	store *semaphore.Weighted
@@ -119,7 +121,8 @@ func (r *Registry) Close() {
 
 // Reload reads the record now.
 func (r *Registry) Reload(ctx context.Context) error {
-	// The time limit of a revocation must hold while transfers keep the store busy.
+	// Use a high priority, so that a revocation takes effect in time even while transfers keep the
+	// store busy.
 	return r.replace(storage.WithPriority(ctx, storage.PriorityLease), func(ctx context.Context) (*recordpb.Teams, error) {
 		m, _, err := r.records.Teams(ctx)
 		return m, err
@@ -230,7 +233,8 @@ func (r *Registry) notOlder(ctx context.Context, limit time.Duration) (*Snapshot
 	return r.current.Load(), nil
 }
 
-// Lookup implements [namespace.Directory]. An unknown name and an old copy start a refresh.
+// Lookup implements [namespace.Directory]. It starts a background refresh if the name is unknown or
+// the copy is old.
 func (r *Registry) Lookup(name string) (namespace.Settings, bool) {
 	s := r.current.Load()
 	settings, found := s.Lookup(name)

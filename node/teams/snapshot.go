@@ -72,7 +72,8 @@ func (s *Snapshot) Token(secret string) (Identity, bool) {
 	return Identity{Name: name, Grants: []Grant{{t.GetNamespace(), Role(t.GetRole())}}, Expires: record.FromTimestamp(t.GetExpires())}, true
 }
 
-// hash needs neither salt nor stretching, because tokens are random.
+// hash returns the hash of a token. It needs neither salt nor stretching, because tokens are
+// random.
 func hash(secret string) []byte {
 	sum := sha256.Sum256([]byte(secret))
 	return sum[:]

@@ -67,7 +67,7 @@ func (r *Registry) CreateToken(ctx context.Context, ns, creator string, req *pb.
 	return shown, nil
 }
 
-// addToken replaces an expired token of the same name.
+// addToken adds a token to m, replacing an expired token of the same name.
 func addToken(m *recordpb.Teams, token *recordpb.Token, now time.Time) error {
 	ns := home(token.GetNamespace())
 	if _, err := findNamespace(m, ns); err != nil {

@@ -46,8 +46,9 @@ func (c *Certificate) Reload() error {
 }
 
 // ForCallers returns the TLS configuration of the API, which requires TLS 1.2 or newer. If there is
-// a CA for clients, a presented certificate must come from that CA. The API, not the handshake,
-// requires a certificate, because health probes have none.
+// a CA for clients, any certificate that a client presents must come from that CA. The handshake
+// also succeeds without a certificate, because health probes have none; the API rejects calls that
+// lack one.
 func (c *Certificate) ForCallers() (*tls.Config, error) {
 	out := &tls.Config{
 		MinVersion: tls.VersionTLS12,

@@ -10,7 +10,8 @@ import (
 // This file converts the parts of a transfer besides its request, such as its resolver and its
 // notifications.
 
-// fillAfter sets these parts in a message. It never includes the secret of a webhook.
+// fillAfter sets the fields of m that are not part of the transfer's request. It never includes the
+// secret of a webhook.
 func fillAfter(m *pb.Transfer, st *transfer.State) {
 	spec := &st.Spec
 	m.Notifications = fromNotifications(spec.Notifications)

@@ -39,8 +39,9 @@ func knownWord(value protoreflect.Enum, field string) *errcode.Error {
 	return nil
 }
 
-// fieldOf renames the field of an error to its path in the message m, which is at parent. The map
-// elsewhere has the paths of fields that are nested deeper or named differently.
+// fieldOf replaces the field name in an error with the field's path in the request. m is the
+// message that has the field, and parent is the path of m. The map elsewhere gives the paths of
+// fields that are nested deeper or named differently.
 func fieldOf(e *errcode.Error, m proto.Message, parent string, elsewhere map[string]string) *errcode.Error {
 	if e == nil || e.Field == "" {
 		return e

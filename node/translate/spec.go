@@ -107,7 +107,8 @@ func expressible(m *pb.Transfer) *errcode.Error {
 // maxTotalRate is the longest schedule in bytes.
 const maxTotalRate = 4096
 
-// checkTotalRate is not part of request.Normalize because package link imports package request.
+// checkTotalRate validates the total rate and its key. request.Normalize cannot do that, because
+// package link imports package request.
 func checkTotalRate(m *pb.Transfer) *errcode.Error {
 	rate, key := m.GetTotalRate(), m.GetTotalRateKey()
 	switch {

@@ -13,8 +13,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// ToSyncSpec reads and normalizes the settings of a sync. A webhook without a secret gets the secret
-// that secretOf returns for the name of the sync; made is that secret, or "".
+// ToSyncSpec reads and normalizes the settings of a sync. If the webhook has no secret, it gets one
+// from secretOf, which is called with the name of the sync. The result made is that secret, or "".
 func (n Names) ToSyncSpec(m *pb.Sync, secretOf func(name string) string) (spec tree.Spec, made string, e *errcode.Error) {
 	if m == nil {
 		return spec, "", Missing("sync")
@@ -111,7 +111,7 @@ func readSyncChecksums(m *pb.Sync, spec *tree.Spec) *errcode.Error {
 	return nil
 }
 
-// readSyncEnd reads the task and the notifications.
+// readSyncEnd reads the task and the notifications that follow the end of a run.
 func (n Names) readSyncEnd(m *pb.Sync, spec *tree.Spec) (e *errcode.Error) {
 	if spec.Notifications, e = n.ToNotifications(m.GetNotifications(), "sync.notifications"); e != nil {
 		return e

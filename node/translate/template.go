@@ -41,7 +41,8 @@ func toTemplate(m *pb.Transfer, group string) (*request.Spec, *errcode.Error) {
 	return &spec, nil
 }
 
-// templateField moves the field of an error from below "transfer." to below the template.
+// templateField changes the field path of an error from the prefix "transfer." to the path of the
+// template.
 func templateField(e *errcode.Error) *errcode.Error {
 	inner := *e
 	inner.Field = templateParent + strings.TrimPrefix(e.Field, "transfer.")

@@ -57,7 +57,8 @@ func (n Names) ToWarmSpec(m *pb.WarmSet) (spec warm.Spec, e *errcode.Error) {
 	return spec, nil
 }
 
-// inDownload moves the field of an error below the template for the set's downloads.
+// inDownload changes the field path of an error so that it points into the template for the set's
+// downloads.
 func inDownload(e *errcode.Error) *errcode.Error {
 	named := *e
 	named.Field = "warmSet.download." + strings.TrimPrefix(e.Field, "transfer.")

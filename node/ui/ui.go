@@ -88,8 +88,8 @@ func Handler() http.Handler {
 	})
 }
 
-// acceptsGzip reports whether a request names gzip without a weight, as browsers do. The plain
-// file is acceptable to all other clients.
+// acceptsGzip reports whether Accept-Encoding lists gzip without a q-value, as browsers send it.
+// All other clients get the uncompressed file.
 func acceptsGzip(r *http.Request) bool {
 	return slices.Contains(strings.Split(strings.ReplaceAll(r.Header.Get("Accept-Encoding"), " ", ""), ","), "gzip")
 }

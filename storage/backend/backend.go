@@ -13,7 +13,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Location is a file or folder together with the credentials and settings that reach it.
+// Location is a file or folder, together with the credentials and settings that are needed to
+// access it.
 type Location struct {
 	// URL is canonical. It may carry a secret query.
 	URL string
@@ -22,13 +23,16 @@ type Location struct {
 	Headers []remote.Header
 	// Network has the proxies, TLS and SSH settings for the server.
 	Network remote.Network
-	// Account names the remote or has the S3 settings of the location.
+	// Account holds either the name of the location's remote or the location's S3 settings.
 	Account remote.Account
-	// Remote is the current state of the account's remote. The Resolver sets it for drivers.
+	// Remote is the current state of the remote that Account names. The Resolver sets the field
+	// before it calls a Driver.
 	Remote *remote.Remote
-	// Site is the S3 server, as storage.Sited names it; "" for the server of the current settings.
+	// Site identifies the S3 server, in the form that storage.Sited uses. If it is "", the server
+	// from the current settings is used.
 	Site string
-	// Admitted reports that the access rules were applied already, as for the URLs of a transfer.
+	// Admitted reports that the URL has already passed the access rules, as the URLs of a transfer
+	// have. The Resolver then does not check it again.
 	Admitted bool
 }
 
@@ -57,7 +61,8 @@ type Info struct {
 	// ETag changes whenever the content changes; "" if the server reports none.
 	ETag string
 
-	// Validator, passed to Open, requests this version. Only Stat sets it.
+	// Validator identifies this version of the file, and can be passed to Open to request that
+	// version. Only Stat sets it.
 	Validator content.Validator
 	// Changed is the time of the last change of any kind to a local file, and Mode holds the file's
 	// permissions. Both are zero for other places.

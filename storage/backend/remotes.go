@@ -84,7 +84,8 @@ func Allowed(ctx context.Context, remotes Remotes, name string, check func(*remo
 // apply returns headers and network settings with the login of a remote.
 func (b atRemote) apply(r *remote.Remote, headers []remote.Header, n remote.Network) ([]remote.Header, remote.Network) {
 	if r.HasLogin() && !b.resolver.Personal {
-		// With a proxy or a CA of their own, callers could read the secret.
+		// Drop the caller's network settings. A caller could otherwise capture the secret by
+		// setting a proxy or a CA.
 		n = remote.Network{FirstByteTimeout: n.FirstByteTimeout}
 	}
 	return r.Apply(headers, n)

@@ -20,7 +20,8 @@ type Request struct {
 	// Headers are the user's headers. Host and the headers that may hold credentials are sent only
 	// to the exact origin of Home.
 	Headers []remote.Header
-	// Home is the URL for which the headers were given, or "" if that is URL.
+	// Home is the URL for which the user gave the headers. If it is "", the headers were given for
+	// the URL field.
 	Home string
 	// Network is how the server is reached.
 	Network remote.Network
@@ -54,9 +55,8 @@ type Request struct {
 // for a range of length 0.
 func (r *Request) DescribesOnly() bool { return r.Method == http.MethodHead || r.Length == 0 }
 
-// Retried returns a context for requests that retry a login that was refused at or before the given
-// time. Without this context, backends remember a refused login for a while and do not send it
-// again.
+// Retried returns a context whose requests may retry a login that was refused at or before the
+// given time. Normally, backends remember a refused login for a while and do not send it again.
 func Retried(ctx context.Context, refused time.Time) context.Context {
 	return network.Retried(ctx, refused)
 }

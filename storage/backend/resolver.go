@@ -15,14 +15,14 @@ func Fixed(b Backend) Driver {
 	return func(Location) (Backend, error) { return b, nil }
 }
 
-// Resolver finds the backend for a location. A service has one Resolver; a node that commands share
-// has one for each command, with the settings of that command. The zero value has no backends.
-// After the last Register a Resolver is safe for concurrent use.
+// Resolver finds the backend for a location. A service has one Resolver. A node that is shared by
+// several commands has one Resolver for each command, with that command's settings. The zero value
+// has no backends. After the last call to Register, a Resolver is safe for concurrent use.
 type Resolver struct {
 	// Rules returns an error for a URL that users may not name. If Rules is nil, all are allowed.
 	Rules func(url string) *errcode.Error
-	// Hidden returns a function that reports whether a path below a folder belongs to the node itself,
-	// such as its state. Both functions may be nil.
+	// Hidden returns a function that reports whether a path below a folder belongs to the node
+	// itself, such as the node's state. Hidden may be nil, and may return nil.
 	Hidden func(folderURL string) func(path string) bool
 	// Remotes may be nil if there are none.
 	Remotes Remotes
@@ -57,8 +57,8 @@ func (r *Resolver) RegisterClient(c Client, schemes ...string) {
 	r.closers = append(r.closers, c.Close)
 }
 
-// Resolve returns the backend for a location. It fails with url.scheme if there is no driver for the
-// location, and with the error of the rules unless the location is admitted.
+// Resolve returns the backend for a location. It fails with url.scheme if there is no driver for
+// the location. Unless at.Admitted is set, it also fails if Rules rejects the URL.
 func (r *Resolver) Resolve(at Location) (Backend, error) {
 	if r.Rules != nil && !at.Admitted {
 		if e := r.Rules(at.URL); e != nil {

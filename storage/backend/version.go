@@ -12,8 +12,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// CheckVersion returns an error unless a response with the validator got belongs to the content that
-// want identifies.
+// CheckVersion returns an error unless the validator of a response, got, identifies the same
+// content as the requested validator, want.
 func CheckVersion(want, got content.Validator) *errcode.Error {
 	switch want.Change(got) {
 	case "":

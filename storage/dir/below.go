@@ -12,8 +12,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// Below returns the same store for names below the folder top. The result follows no symbolic link
-// below top: a path through a link is an ErrInvalid.
+// Below returns a variant of the store for names below the folder top. That store follows no
+// symbolic link below top, and returns ErrInvalid for a path through a link.
 func (o *Objects) Below(top string) *Objects {
 	other := *o
 	other.top, other.folders = filepath.Clean(top), newFolders()
@@ -21,8 +21,8 @@ func (o *Objects) Below(top string) *Objects {
 	return &other
 }
 
-// keptFolders is how many idle folders stay open in a store returned by Below, whose files are
-// accessed in order.
+// keptFolders is how many idle folders stay open in a store returned by Below. The files of such a
+// store are accessed in order.
 const keptFolders = 32
 
 // errLink is the cause for a path through a link.
@@ -141,7 +141,8 @@ func (o *Objects) DiscardPut(ctx context.Context, name, token string) error {
 	}))
 }
 
-// PutLink creates a symbolic link. Without replace, any other link or file is an ErrExists.
+// PutLink creates a symbolic link. Unless replace is set, it returns ErrExists if a file or a
+// different link already has the name.
 func (o *Objects) PutLink(ctx context.Context, name, target, token string, replace bool) error {
 	return o.inFolder(ctx, "link", name, true, func(p *objectFolder) error {
 		err := p.Symlink(target, p.base)
@@ -159,7 +160,8 @@ func (o *Objects) PutLink(ctx context.Context, name, target, token string, repla
 	})
 }
 
-// replaceWith creates something under a temporary name, and renames it to the name of the object.
+// replaceWith calls create to make a file or link under a temporary name, and then renames it to
+// the name of the object.
 func (p *objectFolder) replaceWith(token string, create func(partial string) error) error {
 	partial := partialName(p.base, token)
 	err := p.remove(partial)
@@ -191,7 +193,7 @@ func (o *Objects) LinkTo(ctx context.Context, name string, other *Objects, to, t
 	})
 }
 
-// Unlink is Delete for a file or a link.
+// Unlink is like Delete, but also accepts a symbolic link.
 func (o *Objects) Unlink(ctx context.Context, name string) error {
 	const op = "delete"
 	return ignoreMissing(o.inFolder(ctx, op, name, false, func(p *objectFolder) error {

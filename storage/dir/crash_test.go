@@ -170,9 +170,9 @@ func MountAgain(t *testing.T, path string) {
 	}
 }
 
-// Durable parts are listed without being read. Parts are durable while the file system stays
-// mounted, and afterwards if they were synced. They are read before another owner's upload is
-// published.
+// TestDurablePartsAreNotReadAgain checks that durable parts are listed without being read. All
+// parts are durable while the file system stays mounted; after a remount, only synced parts are.
+// Even durable parts are read before an upload that was begun by another owner is published.
 func TestDurablePartsAreNotReadAgain(t *testing.T) {
 	o, err := OpenObjects(Config{})
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"godwit/storage/disk"
 )
 
-// dirSync syncs directories and merges concurrent calls. All callers that arrive while a sync of a
-// directory runs share the next sync, which begins after their changes. New files are synced and
-// renamed as part of that sync (group commit).
+// dirSync syncs directories and merges concurrent calls. Callers that arrive while a directory is
+// being synced all share the next sync, which begins after their changes. Each shared sync is
+// called a round. New files are synced and renamed as part of a round (group commit).
 type dirSync struct {
 	mu sync.Mutex
 	// dirs holds the directories with syncs under way, guarded by mu.

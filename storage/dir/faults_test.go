@@ -15,8 +15,9 @@ import (
 	"godwit/storage/storagetest"
 )
 
-// The k-th call for an object fails in one of three ways, for every k: a caller that follows the
-// contract gets the object, once, and no other files are left.
+// TestObjectAtEveryFault makes the k-th store call for an object fail in one of three ways, for
+// every k. A caller that follows the contract must still get the object exactly once, with no other
+// files left behind.
 func TestObjectAtEveryFault(t *testing.T) {
 	content := strings.Repeat("0123456789", 300_000)
 	for name, fault := range map[string]storagetest.Fault{

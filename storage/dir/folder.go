@@ -59,7 +59,8 @@ func (f *folder) closeFiles() {
 type folders struct {
 	mu   sync.Mutex
 	open map[string]*folder // guarded by mu
-	// keep is how many folders stay open for folderIdleTimeout although no upload is expected.
+	// keep is how many folders may stay open for folderIdleTimeout even though no upload in them is
+	// expected to continue.
 	keep int
 }
 
@@ -112,7 +113,8 @@ func (s *folders) closeUnused(path string, f *folder) {
 	s.closeLocked(path, f)
 }
 
-// closeLocked closes a folder without users, after it has unlocked mu.
+// closeLocked closes f if it has no users. The caller holds mu; closeLocked unlocks it before
+// closing the folder.
 func (s *folders) closeLocked(path string, f *folder) {
 	unused := f.users == 0 && !f.closed
 	if unused {

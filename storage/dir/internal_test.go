@@ -125,7 +125,8 @@ func FuzzDecodeJournal(f *testing.F) {
 	})
 }
 
-// Names beside a destination fit, are hidden, and differ when base or token do.
+// The names of partial files fit the length limit, are hidden, and differ whenever the base name or
+// the token differs.
 func TestPartialNames(t *testing.T) {
 	name := rapid.StringMatching(`[a-zü. ]{1,250}`)
 	rapid.Check(t, func(t *rapid.T) {

@@ -112,13 +112,15 @@ func (p *objectFolder) appendJournal(id string, part storage.Part, flag int) err
 	return err
 }
 
-// journalState holds the journal entries of a partial file, oldest first; the entries of durable
-// parts precede the newer ones. With noJournal the only entry comes from the attribute.
+// journalState holds the journal entries of a partial file, oldest first. durable has the entries
+// of durable parts, and newer has the entries that follow them. If noJournal is set, there is no
+// journal file, and the only entry comes from the partial file's extended attribute.
 type journalState struct {
 	durable, newer []storage.Part
 	noJournal      bool
-	// durableBytes is how many bytes of the journal describe durable parts. remounted means that
-	// the file system was mounted again since then, or that another machine has written.
+	// durableBytes is how many bytes at the start of the journal describe durable parts. remounted
+	// means that, since this count was recorded, the file system was mounted again or another
+	// machine has written to the file.
 	durableBytes int
 	remounted    bool
 }

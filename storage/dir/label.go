@@ -7,9 +7,10 @@ import (
 	"strings"
 )
 
-// Extended attributes. A published object has its token and size. A partial file without a journal
-// has its journal entry. A partial file with a journal has the number of journal bytes that
-// describe durable parts, and the mount during which the rest was written.
+// These are the names of extended attributes. tokenAttr holds the token and size of a published
+// object. partAttr holds the only journal entry of a partial file that has no journal. syncedAttr
+// is for a partial file with a journal: it holds the number of journal bytes that describe durable
+// parts, and the id of the mount during which the rest was written.
 const (
 	tokenAttr  = "user.godwit.token"
 	partAttr   = "user.godwit.part"
@@ -26,9 +27,9 @@ func (o *Objects) markDurable(partial *os.File, durable int64) error {
 	return err
 }
 
-// durableSize returns how many of the size bytes of a journal describe parts that need no
-// verification. moved reports whether the remaining bytes were written before the file system was
-// mounted here.
+// durableSize returns the length of the journal's prefix whose parts need no verification, given
+// the journal's size in bytes. moved reports whether the remaining bytes were written before the
+// current mount of the file system.
 func (o *Objects) durableSize(partial *os.File, size int) (edge int, moved bool, err error) {
 	label, err := o.label(partial, syncedAttr)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {

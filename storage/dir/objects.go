@@ -38,8 +38,8 @@ type Objects struct {
 	folders         *folders
 	// top is the folder below which no link is followed; "" for none.
 	top string
-	// umask applies to new files and folders. ownUmask is the umask of the process, which the
-	// system applies.
+	// umask is the mask for new files and folders. ownUmask is the umask of the process, which the
+	// operating system applies automatically.
 	umask, ownUmask fs.FileMode
 	// noXattr makes the store behave as on a file system without extended
 	// attributes; for tests.
@@ -121,8 +121,8 @@ func (o *Objects) Begin(ctx context.Context, name string, opts storage.BeginOpti
 	return up, nil
 }
 
-// createUpload creates the files of an upload, both or none. Small objects need neither a journal
-// nor reserved space.
+// createUpload creates the partial file and the journal of an upload, either both or neither. Small
+// objects need no journal and no reserved space.
 func (o *Objects) createUpload(p *objectFolder, id string, size int64) error {
 	partial, err := p.createFile(id)
 	if err != nil {
@@ -146,15 +146,15 @@ func (p *objectFolder) createFile(name string) (*os.File, error) {
 	return p.openFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
 
-// removeUpload removes the files of an upload that exist. It removes names and truncates nothing:
-// the partial file may already be published under its final name.
+// removeUpload removes whichever files of an upload exist. It only unlinks them and never
+// truncates, because the partial file may already be published under its final name.
 func (p *objectFolder) removeUpload(id string) error {
 	return errors.Join(p.remove(id), p.remove(journalName(id)))
 }
 
-// Sync implements [storage.ObjectStore]: first it syncs the data, then the journal, then the
-// folder. If the system could not write them, no part is reliable: all are forgotten and Sync
-// returns ErrPartLost, or ErrFull if the disk is full.
+// Sync implements [storage.ObjectStore]. It syncs the data, then the journal, then the folder. If
+// the system could not write them, no part is reliable, so Sync forgets all parts. It then returns
+// ErrFull if the disk is full, and ErrPartLost otherwise.
 func (o *Objects) Sync(ctx context.Context, up storage.Upload) error {
 	const op = "sync"
 	p, err := o.openUpload(ctx, op, up)

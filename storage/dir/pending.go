@@ -86,8 +86,8 @@ func possibleNames(folder, id string) []string {
 	return names
 }
 
-// shortestBase returns one of the possible names. Any will do, because aborting an upload needs
-// only its folder.
+// shortestBase returns one of the object names that a partial file may belong to. Any will do,
+// because aborting an upload needs only its folder.
 func shortestBase(id string) string {
 	if bases := possibleBases(id); len(bases) > 0 {
 		return bases[0]
@@ -99,7 +99,8 @@ func shortestBase(id string) string {
 // name is truncated.
 func CutName(name string) string {
 	base := filepath.Base(name)
-	// Such a long token is always replaced by a hash if the base has to be cut.
+	// Use the longest possible token, which is always replaced by a hash if the base has to be
+	// truncated.
 	id := partialName(base, strings.Repeat("t", maxToken))
 	bases := possibleBases(id)
 	if len(bases) == 0 {

@@ -25,8 +25,8 @@ func (p *objectFolder) Close() error {
 	return nil
 }
 
-// open opens the folder of a name. With create, missing folders are created and synced; otherwise
-// they are an fs.ErrNotExist.
+// open opens the folder that contains name. If create is set, missing folders are created and
+// synced. Otherwise a missing folder results in fs.ErrNotExist.
 func (o *Objects) open(name string, create bool) (*objectFolder, error) {
 	p := &objectFolder{folders: o.folders, path: filepath.Dir(name), base: filepath.Base(name)}
 	if p.folder = o.folders.acquire(p.path); p.folder != nil {
@@ -110,9 +110,10 @@ func (o *Objects) openPath(path string, create bool) (*os.Root, error) {
 // opening it. Opening a pipe would block.
 const folderSuffix = "/."
 
-// openTop opens the ancestor from which folder is opened without following links that lead out.
-// That ancestor is the folder's configured root or, without roots, the deepest existing folder.
-// rest is the path from there.
+// openTop opens an ancestor of folder, from which folder can then be opened without following links
+// that lead out of the ancestor. The ancestor is the configured root that contains folder or, if
+// there are no roots, the deepest existing folder on the path. rest is the path of folder relative
+// to the ancestor.
 func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) {
 	if o.roots != nil {
 		root := o.rootOf(folder)
@@ -138,7 +139,7 @@ func (o *Objects) openTop(folder string) (top *os.Root, rest string, err error) 
 	}
 }
 
-// rootOf returns the configured root that contains folder, the deepest of several, or "".
+// rootOf returns the deepest configured root that contains folder, or "" if there is none.
 func (o *Objects) rootOf(folder string) string {
 	found := ""
 	for _, root := range o.roots {

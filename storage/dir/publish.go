@@ -15,9 +15,9 @@ import (
 //
 // Its steps are ordered so that the process may die between any two, and any process may repeat
 // them. First the partial file is checked, labeled with the token and synced. Then it is renamed to
-// the object's name, or linked and unlinked if the system has no rename that refuses to replace; if
-// both names exist, they are the same file. Finally the folder is synced and the journal is
-// removed.
+// the object's name. If the system has no rename that refuses to replace a file, the partial file
+// is hard-linked to that name and then unlinked; while both names exist, they refer to the same
+// file. Finally the folder is synced and the journal is removed.
 //
 // Afterwards an object is considered ours if its token, size and CRC-64 match opts. A file system
 // without extended attributes stores no token, but a matching object is still exactly what Complete
@@ -89,8 +89,9 @@ func (c *completion) checkCompleted(ctx context.Context) error {
 	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrNoUpload}
 }
 
-// isOurs compares the token of the published file, if the file system has extended attributes. It
-// also compares the content, which may have been changed since.
+// isOurs reports whether the published file is the result of this upload. It compares the token, if
+// the file system has extended attributes. It also compares the content, which may have been
+// changed after publishing.
 func (c *completion) isOurs(ctx context.Context) (bool, error) {
 	var err error
 	if c.file, err = c.openFile(c.base, os.O_RDONLY|nonBlock, 0); err != nil {
@@ -167,15 +168,16 @@ func (c *completion) check(ctx context.Context, parts []storage.Part) error {
 	err = errors.New("bytes of the partial file have changed since they were written")
 	for _, part := range parts {
 		if !slices.Contains(intact, part) {
-			// Otherwise a later sync would mark the part as durable.
+			// Mark the part as damaged in the journal. Otherwise a later sync would mark it as
+			// durable.
 			err = errors.Join(err, c.o.addEntry(c.objectFolder, c.file, c.up.ID, storage.Part{Number: part.Number, Offset: part.Offset}))
 		}
 	}
 	return &storage.Error{Op: c.op, Name: c.up.Name, Kind: storage.ErrPartLost, Err: err}
 }
 
-// trim truncates the file to the size of the object: parts of an older plan or reserved space may
-// follow.
+// trim truncates the file to the size of the object. The file may be longer because of reserved
+// space or parts from an earlier plan.
 func (c *completion) trim(size int64) error {
 	if size < c.opts.Size {
 		return &storage.Error{
@@ -204,8 +206,8 @@ func (c *completion) mode(replaced fs.FileInfo) fs.FileMode {
 	return newFileMode &^ c.o.umask & (replaced.Mode().Perm() | owner)
 }
 
-// setMetadata sets the token and times of the finished object. The attribute with the journal
-// entry is needed until the file is published.
+// setMetadata sets the token and times of the finished object. It leaves the attribute with the
+// journal entry in place, because that entry is needed until the file is published.
 func (c *completion) setMetadata() error {
 	err := c.o.setToken(c.file, c.opts.Token, c.opts.Size)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
@@ -244,9 +246,9 @@ func (c *completion) isLinked() bool {
 	return err1 == nil && err2 == nil && os.SameFile(partial, published)
 }
 
-// replace renames the file to the object's name, which must be free or belong to a regular file.
-// If both names belong to the same file already, only one is removed, because renaming would do
-// nothing.
+// replace renames the partial file to the object's name, which must be free or belong to a regular
+// file. If both names already refer to the same file, a rename would do nothing, so replace removes
+// the partial name instead.
 func (c *completion) replace() error {
 	info, err := c.lstat(c.base)
 	switch {

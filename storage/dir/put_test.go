@@ -39,7 +39,8 @@ func TestConfirmedPutIsDurable(t *testing.T) {
 	}
 }
 
-// If the system has no rename that refuses to replace, a crash may leave both names.
+// If the system has no rename that refuses to replace, a crash may leave the file under both its
+// partial and its final name.
 func TestConfirmedPutLeavesOneName(t *testing.T) {
 	o, err := OpenObjects(Config{})
 	if err != nil {

@@ -30,7 +30,7 @@ func (o *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, er
 }
 
 // isMissing reports whether a name does not exist. It is cheaper than opening the folder, which
-// matters because every new download checks.
+// matters because every new download makes this check.
 func (o *Objects) isMissing(name string) bool {
 	if o.roots == nil {
 		_, err := os.Stat(name)

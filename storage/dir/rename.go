@@ -9,7 +9,8 @@ import (
 // first function that the file system supports is used.
 var renames = []func(f *folder, from, to string) error{renameNew, linkNew, renameChecked}
 
-// linkNew may leave both names after a crash.
+// linkNew renames a file by creating a hard link and removing the old name. A crash may leave both
+// names.
 func linkNew(f *folder, from, to string) error {
 	if err := f.Link(from, to); err != nil {
 		return err
@@ -17,8 +18,9 @@ func linkNew(f *folder, from, to string) error {
 	return f.Remove(from)
 }
 
-// renameChecked is for file systems without links, such as exFAT. It replaces a file that another
-// program creates at the same moment.
+// renameChecked renames a file after checking that the new name is free. It is for file systems
+// without links, such as exFAT. A file that another program creates at the same moment may be
+// replaced.
 func renameChecked(f *folder, from, to string) error {
 	_, err := f.Lstat(to)
 	if err == nil {

@@ -36,8 +36,8 @@ func reserve(f *os.File, size int64) error {
 	if size <= 0 {
 		return nil
 	}
-	// On tmpfs, fallocate allocates every page before the first byte can be written, and gains nothing
-	// but the early error.
+	// On tmpfs, only check the free space. There, fallocate would allocate every page before the
+	// first byte can be written, and its only benefit would be the early error.
 	var stat unix.Statfs_t
 	if unix.Fstatfs(int(f.Fd()), &stat) == nil && stat.Type == unix.TMPFS_MAGIC {
 		if stat.Blocks > 0 && uint64(size) > stat.Bavail*uint64(stat.Bsize) {

@@ -11,12 +11,12 @@ import (
 // nonBlock is 0, because this platform uses no such open flag.
 const nonBlock = 0
 
-// openFile opens a file of the folder; os.Root keeps links in check.
+// openFile opens a file of the folder. os.Root prevents links from leading out of the folder.
 func (f *folder) openFile(name string, flag int, perm fs.FileMode) (*os.File, error) {
 	return f.OpenFile(name, flag, perm)
 }
 
-// reserve and startWriteback are improvements that only Linux gets.
+// reserve and startWriteback do nothing on this platform; they are optimizations for Linux.
 func reserve(*os.File, int64) error { return nil }
 
 func startWriteback(*os.File, int64, int64) {}

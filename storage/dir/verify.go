@@ -14,8 +14,8 @@ import (
 	"godwit/storage/disk"
 )
 
-// ListParts implements [storage.ObjectStore]. It verifies the parts that are not durable if the
-// file system was mounted again since they were written, and omits damaged ones.
+// ListParts implements [storage.ObjectStore]. If the file system was mounted again since the parts
+// were written, it verifies the parts that are not durable, and omits the damaged ones.
 func (o *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.Part, error) {
 	const op = "list parts"
 	p, err := o.openUpload(ctx, op, up)
@@ -40,8 +40,8 @@ func (o *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.P
 		return nil, o.fail(op, up.Name, err)
 	}
 	if known.remounted {
-		// Parts that this machine writes from now on must be verified on the machine that had the
-		// file system mounted before.
+		// Record the current mount in the file. If the file returns to the machine that had it
+		// before, that machine must verify the parts that this machine writes from now on.
 		if err := o.markDurable(f, int64(known.durableBytes)); err != nil {
 			return nil, o.fail(op, up.Name, err)
 		}
@@ -49,8 +49,8 @@ func (o *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.P
 	return parts, nil
 }
 
-// correctJournal adds entries for parts whose newest entry is wrong, because the next sync marks
-// all entries as durable.
+// correctJournal appends a corrected entry for each part whose newest entry does not match the
+// file. The wrong entries cannot be left, because the next sync marks all entries as durable.
 func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal, intact []storage.Part) error {
 	newest, found := map[int]storage.Part{}, map[int]storage.Part{}
 	for _, part := range journal {
@@ -74,9 +74,9 @@ func (o *Objects) correctJournal(p *objectFolder, f *os.File, id string, journal
 	return nil
 }
 
-// intact returns, in order, the parts whose bytes match the journal. If a part has several entries,
-// it returns the longest that matches, and among equally long entries the newest. Trusted parts are
-// not read.
+// intact returns, in order, the parts whose bytes match the journal. If several entries match for
+// one part, it chooses the longest, and among equally long entries the newest. The parts in trusted
+// are accepted without being read.
 func (o *Objects) intact(ctx context.Context, f *os.File, journal []storage.Part, trusted map[int]storage.Part) ([]storage.Part, error) {
 	info, err := f.Stat()
 	if err != nil {

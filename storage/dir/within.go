@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Within returns the same store, restricted to names that are below roots and do not lead into the
-// excluded folders, even through symbolic links. Without roots, no name is allowed. All paths are
-// absolute and clean.
+// Within returns a variant of the store that accepts only names below roots. It also refuses names
+// that lead into the excluded folders, even through symbolic links. Without roots, no name is
+// allowed. All paths must be absolute and clean.
 func (o *Objects) Within(roots, excluded []string) *Objects {
 	other := *o
 	other.roots, other.excluded, other.folders = append([]string{}, roots...), slices.Clone(excluded), newFolders()

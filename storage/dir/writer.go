@@ -17,9 +17,10 @@ import (
 // Smaller files are synced soon anyway.
 const minWriteback = 1 << 20
 
-// maxWrite is the largest number of bytes in one write. Linux backs a larger write with a larger
-// contiguous block of page cache. Such blocks are rare, and a virtual machine may have returned them
-// to its host: writes of 256 KiB then cost 2.6 times the CPU time, and writes of 1 MiB four times.
+// maxWrite is the largest number of bytes in one write. For a larger write, Linux allocates a
+// larger contiguous block of page cache. Such blocks are scarce, and a virtual machine may have
+// returned them to its host. In that case writes of 256 KiB cost 2.6 times as much CPU time, and
+// writes of 1 MiB four times as much.
 const maxWrite = 64 << 10
 
 // partWriter streams one part into the partial file through one buffer. The

@@ -25,7 +25,8 @@ func TryLock(f *os.File) (bool, error) {
 // Unlock ends the lock of f.
 func Unlock(f *os.File) error { return flock(f, unix.LOCK_UN) }
 
-// flock keeps the descriptor valid while it waits, even if f is closed meanwhile.
+// flock applies the lock operation how to f. It keeps the descriptor valid while it waits, even if
+// f is closed meanwhile.
 func flock(f *os.File, how int) error {
 	conn, err := f.SyscallConn()
 	if err != nil {

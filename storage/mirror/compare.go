@@ -32,12 +32,12 @@ func (t *task) statBoth(ctx context.Context) error {
 	return nil
 }
 
-// verify executes the action Verify with the cheapest proof. If a proof would cost as much as a
-// copy, the files are treated as different.
+// verify executes the action Verify. It uses the cheapest available way to prove that source and
+// destination are equal. If that would cost as much as a copy, the files are treated as different.
 func (t *task) verify(ctx context.Context) error {
 	was, thorough := t.Synced, t.rules.Compare == tree.CompareChecksum
-	// If the destination must not be replaced, only a comparison can show whether its existence is
-	// an error.
+	// If the destination must not be replaced, the files have to be compared, because an existing
+	// destination is an error only if it differs.
 	mustKnow := thorough || t.rules.IfExists == request.IfExistsFail || t.rules.IfExists == request.IfExistsSkip || t.backup != nil
 	knownCRC := !thorough && was != nil && was.HasCRC64 && was.Destination.Same(t.Destination)
 	sourceIsLocal, destinationIsLocal := t.source.files != nil, t.destination.files != nil
@@ -65,7 +65,8 @@ func (t *task) verify(ctx context.Context) error {
 	return t.compare(ctx, knownCRC)
 }
 
-// compare reads the source and, unless its CRC-64 is known, the destination.
+// compare compares the contents of source and destination. It reads the source, and also the
+// destination unless the destination's CRC-64 is known.
 func (t *task) compare(ctx context.Context, knownCRC bool) error {
 	source, err := t.readSource(ctx, "")
 	if err != nil {
@@ -89,8 +90,9 @@ func (t *task) compare(ctx context.Context, knownCRC bool) error {
 	return t.confirm(ctx, recorded(t.Source, source.version), there, source)
 }
 
-// differs decides on the entry again if err means that a file is missing or has a different
-// checksum. It returns any other error.
+// differs handles an error from a comparison. If err means that a file is missing or has a
+// different checksum, differs treats the files as different, chooses the entry's next action and
+// returns nil. It returns any other error.
 func (t *task) differs(err error) error {
 	if e, ok := err.(*errcode.Error); isMissing(err) || ok && e.Code == errcode.Mismatch { //nolint:errorlint // a reader returns it
 		t.rules.Differs(&t.Entry)
@@ -99,7 +101,8 @@ func (t *task) differs(err error) error {
 	return err
 }
 
-// confirm ends the entry when both versions have the content that was read.
+// confirm ends the entry successfully, once source and destination are both known to have the
+// content that was read.
 func (t *task) confirm(ctx context.Context, source, destination tree.Version, read *reader) error {
 	destination, err := t.keepMode(ctx, destination)
 	if err != nil {
@@ -157,8 +160,8 @@ func digest(r *reader, err error, md5 string) (*reader, error) {
 	return r, r.drain()
 }
 
-// existing returns the version of a file that unexpectedly exists under the name of a new file, if
-// both have the same content.
+// existing handles a destination file that was expected to be new but already exists. It returns
+// that file's version if its content equals the source's, and an error otherwise.
 func (t *task) existing(ctx context.Context, source *reader) (tree.Version, error) {
 	if err := t.checkSpelling(ctx); err != nil {
 		return tree.Version{}, err

@@ -14,7 +14,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// copy executes the action Copy. The action stays pending for a large file.
+// copy executes the action Copy. For a large file, which the caller must copy, the action stays
+// pending.
 func (t *task) copy(ctx context.Context) error {
 	switch {
 	case t.Source.Kind == tree.Link:
@@ -78,15 +79,16 @@ func (t *task) write(ctx context.Context, data []byte, from *reader) (tree.Versi
 	return x.written(ctx, t.Path)
 }
 
-// succeed ends the entry for a source that was read to its end.
+// succeed ends the entry successfully after its source was read to the end.
 func (t *task) succeed(source *reader, destination tree.Version) {
 	synced := t.rules.InSync(recorded(t.Source, source.version), destination)
 	synced.CRC64, synced.HasCRC64 = source.crc.Sum64(), true
 	t.Succeed(t.Outcome, synced)
 }
 
-// makeRoom calls the guard, backs up the destination, and removes a local link that a file
-// replaces.
+// makeRoom prepares the destination for a write. It calls the Guard hook and backs up the existing
+// file, if backups are enabled. If a file is about to replace a local symbolic link, it removes the
+// link.
 func (t *task) makeRoom(ctx context.Context) error {
 	if err := t.guard(ctx); err != nil || t.Destination == nil {
 		return err
@@ -102,7 +104,8 @@ func (t *task) makeRoom(ctx context.Context) error {
 	if err != nil || now == nil {
 		return err
 	}
-	// After an interruption the destination may be the new file, which must not replace the backup.
+	// After an interruption, the destination may already be the new file. Do not back it up then,
+	// because that would overwrite the backup of the old file.
 	if t.backup != nil && (!t.doubt || matches(t.Destination, now) || now.Size != t.Source.Size) {
 		if err := t.backUp(ctx, now); err != nil {
 			return err
@@ -156,7 +159,8 @@ func (t *task) copyOnServer(ctx context.Context) (copied bool, err error) {
 	return true, nil
 }
 
-// succeedUnread ends the entry for an object that has the listed version of the source, or a later one.
+// succeedUnread ends the entry successfully without having read the source. The object that info
+// describes holds the listed version of the source, or a later one.
 func (t *task) succeedUnread(info storage.ObjectInfo) {
 	synced := t.rules.InSync(*t.Source, t.destination.objectVersion(info))
 	synced.CRC64, synced.HasCRC64 = info.CRC64, info.HasCRC64
@@ -178,7 +182,8 @@ func (t *task) recover(ctx context.Context) error {
 		return nil //nolint:nilerr // copying reports the error
 	}
 	if x.files != nil {
-		// A local file keeps its token when another program writes to it, but gets a new time.
+		// Check the time too. If another program writes to a local file, the file keeps its token
+		// but gets a new modification time.
 		if !info.ModTime.Before(t.rules.Started) && !info.ModTime.Truncate(t.Source.Precision).Equal(t.Source.ModTime) {
 			return nil
 		}

@@ -28,7 +28,7 @@ func (m *Mirror) Delete(ctx context.Context, entries []tree.Entry, hooks Hooks) 
 			folders[folder] = true
 		}
 	}
-	// In reverse order a folder follows its subfolders.
+	// Iterate in reverse order, so that subfolders are removed before their parents.
 	for _, folder := range slices.Backward(slices.Sorted(maps.Keys(folders))) {
 		if hooks.Guard != nil {
 			if err := hooks.Guard(ctx); err != nil {
@@ -55,7 +55,8 @@ func (p *page) removeIfEmpty(ctx context.Context, folder string) {
 	}
 }
 
-// isEmpty lists a folder before it is removed, because some servers remove folders with their content.
+// isEmpty reports whether a listing shows a folder to be empty. It is called before a folder is
+// removed, because some servers remove folders together with their content.
 func (x *end) isEmpty(ctx context.Context, folder string) bool {
 	for range x.Backend.(backend.Lister).List(ctx, x.at(folder+"/"), backend.ListOptions{}) { //nolint:errcheck // an error counts as an entry
 		return false
@@ -116,8 +117,8 @@ func (t *task) sourceHas(ctx context.Context) (bool, error) {
 	return v != nil, err
 }
 
-// unchanged reports whether the destination is still the file that was listed and, if the sync
-// deletes only its own files, the file that the sync has written.
+// unchanged reports whether the destination is still the file that was listed. If the sync deletes
+// only its own files, the destination must also be the file that the sync wrote.
 func (t *task) unchanged(now *tree.Version) bool {
 	listed := *t.Destination
 	if !exact(&listed) && t.rules.Delete == tree.DeleteOwn && t.Synced != nil {

@@ -19,7 +19,8 @@ const (
 	retryDelay = 50 * time.Millisecond
 	// maxStreak is how many entries in a row may use up their attempts before the page stops.
 	maxStreak = 16
-	// probeName is a file that does not exist.
+	// probeName is the name of a nonexistent file, which isOutage looks up to test whether a server
+	// responds.
 	probeName = ".godwit-probe-absent"
 )
 
@@ -85,8 +86,8 @@ func (t *task) try(ctx context.Context, action func(*task, context.Context) erro
 	}
 }
 
-// isOutage distinguishes an unavailable server from a file that always fails. Such a file must not
-// block the run forever.
+// isOutage reports whether an entry keeps failing because a server is unavailable, as opposed to a
+// problem with that one file. A file that always fails must not block the run forever.
 func (t *task) isOutage(ctx context.Context) bool {
 	if t.streak.Add(1) > maxStreak {
 		return true

@@ -74,7 +74,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// place is a folder or a prefix. Its folder is "" in S3.
+// place is a folder or an S3 prefix. For S3, the field folder is "".
 type place struct {
 	*world
 	backend.Location
@@ -232,8 +232,8 @@ func (p *pair) plan() (entries []tree.Entry) {
 	return entries
 }
 
-// finish executes entries, and compares want with the "path=outcome" of every entry whose outcome
-// is not unchanged.
+// finish executes entries and compares the results with want, which lists "path=outcome" for every
+// entry whose outcome is not "unchanged".
 func (p *pair) finish(entries []tree.Entry, hooks mirror.Hooks, want ...string) {
 	p.Helper()
 	must(p.T, p.Apply(p.Context(), entries, hooks))

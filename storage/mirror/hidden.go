@@ -25,8 +25,8 @@ func hiddenIn(backends *backend.Resolver, folder string, followLinks bool) func(
 // another namespace.
 func (m *Mirror) HidesSource(path string) bool { return m.source.hiddenPart(path) != "" }
 
-// guardWrites yields a gap in place of the source files that would be written among the node's own
-// files.
+// guardWrites wraps yield to withhold the source files whose copies would be written among the
+// node's own files. In their place it yields a gap: an entry with an error for the protected path.
 func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {
 	reported := ""
 	return func(f tree.File) bool {
@@ -45,8 +45,8 @@ func (m *Mirror) guardWrites(yield func(tree.File) bool) func(tree.File) bool {
 	}
 }
 
-// hiddenPart returns the shortest leading part of a path that belongs to the node, with a final
-// slash, or "".
+// hiddenPart returns the shortest prefix of path that belongs to the node itself, with a final
+// slash. It returns "" if there is none.
 func (x *end) hiddenPart(path string) string {
 	if x.hidden == nil || path == "" {
 		return ""

@@ -6,8 +6,9 @@ import (
 	"godwit/transfer/tree"
 )
 
-// prepareLarge performs the steps that a transfer would not: it gets an exact version of the
-// source, refuses a path through a local link, and creates the backup.
+// prepareLarge prepares a large file to be copied by a transfer. It performs the steps that the
+// transfer would not: it gets an exact version of the source, refuses a path through a local link,
+// and creates the backup.
 func (t *task) prepareLarge(ctx context.Context) error {
 	if !exact(t.Source) {
 		if v, err := t.source.stat(ctx, t.Path); err != nil {
@@ -27,8 +28,8 @@ func (t *task) prepareLarge(ctx context.Context) error {
 	return t.makeRoom(ctx)
 }
 
-// Finish ends an entry whose large file the caller has copied. After an error, which concerns the
-// whole run, the entry is still pending.
+// Finish ends an entry whose large file the caller has copied. A returned error concerns the whole
+// run, and leaves the entry pending.
 func (m *Mirror) Finish(ctx context.Context, e *tree.Entry) error {
 	return m.one(ctx, e, func(t *task, ctx context.Context) error {
 		written, err := t.destination.written(ctx, t.Path)

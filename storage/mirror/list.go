@@ -15,8 +15,8 @@ import (
 // readAheadFiles is how far a listing runs ahead of its reader.
 const readAheadFiles = 2048
 
-// ListSource yields the files of the source after a path. An error that ends the listing is a File
-// with an empty Path; a missing source is such an error.
+// ListSource yields the source's files whose paths sort after the argument after. An error that
+// ends the listing, such as a missing source, is yielded as a File with an empty Path.
 func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[tree.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(tree.File) bool) {
 		l := &lister{end: m.source, filter: &m.rules.Filter, after: after, follow: m.rules.Links == tree.LinksFollow, yield: m.guardWrites(yield)}
@@ -26,7 +26,8 @@ func (m *Mirror) ListSource(ctx context.Context, after string) iter.Seq[tree.Fil
 	})
 }
 
-// ListDestination is [Mirror.ListSource] for the destination. A missing destination is empty.
+// ListDestination is like [Mirror.ListSource], but lists the destination. A missing destination is
+// treated as empty.
 func (m *Mirror) ListDestination(ctx context.Context, after string) iter.Seq[tree.File] {
 	return readAhead(ctx, func(ctx context.Context, yield func(tree.File) bool) {
 		l := &lister{end: m.destination, filter: &m.rules.Filter, after: after, yield: yield}
@@ -75,7 +76,7 @@ type lister struct {
 	begun  bool
 }
 
-// list returns the error that ends the listing.
+// list runs the listing, and returns the error that ended it, if any.
 func (l *lister) list(ctx context.Context) *errcode.Error {
 	opts := backend.ListOptions{Recursive: true, After: l.after, FollowLinks: l.follow}
 	opts.Skip = l.hidden

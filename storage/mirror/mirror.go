@@ -37,24 +37,26 @@ type Mirror struct {
 	// backup is nil without a backup folder.
 	backup *end
 	header http.Header
-	// noServerCopy is set once the server has refused a copy. unconditional is set once it has
-	// refused a conditional write. loggedIn is set once an entry has ended without a refused login.
+	// noServerCopy is set once the server has refused a server-side copy. unconditional is set once
+	// the server has refused a conditional write. loggedIn is set once an entry has ended without
+	// its login being refused.
 	noServerCopy, unconditional, loggedIn atomic.Bool
 }
 
-// end is a folder with its backend.
+// end is one end of a sync: a folder together with its backend.
 type end struct {
 	backend.Backend
 	folder backend.Location
 	scheme locator.Scheme
-	// store is nil for a server, and files is nil unless the folder is local.
+	// store is nil unless the folder is local or in S3. files is nil unless the folder is local.
 	store storage.ObjectStore
 	files *dir.Objects
-	// growing accepts files that are appended to while they are read.
+	// growing allows files to be appended to while they are read.
 	growing bool
 	// inPlace writes to a file server without a temporary file.
 	inPlace bool
-	// hidden reports whether a path belongs to the node itself. It is nil if no path can.
+	// hidden reports whether a path belongs to the node itself. It is nil if no path in the folder
+	// can belong to the node.
 	hidden func(path string) bool
 }
 
@@ -120,8 +122,9 @@ func (x *end) at(path string) backend.Location {
 // name returns the name of a path in the store.
 func (x *end) name(path string) string { return locator.NameInStore(x.folder.URL) + path }
 
-// token marks the file that this run writes to a path, and names its temporary file. Paths that a
-// destination treats as equal have different tokens, so that they never share a temporary file.
+// token returns the token for a path in this run. The token marks the file that the run writes, and
+// is part of the name of its temporary file. Paths that a destination treats as equal still get
+// different tokens, so that they never share a temporary file.
 func (m *Mirror) token(path string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%d\x00%d\x00%s", m.spec.Name, m.rules.Run, m.rules.Started.Unix(), path))
 	return hex.EncodeToString(sum[:8])

@@ -28,7 +28,7 @@ import (
 
 var destinations = []string{"file", "s3", "sftp", "ftp", "webdav"}
 
-// noReads stops a page that reads content.
+// noReads are hooks that stop a page as soon as it reads any content.
 var noReads = mirror.Hooks{Transferred: func(context.Context, int) error { return errors.New("content was read") }}
 
 func TestAllPairs(t *testing.T) {
@@ -417,7 +417,8 @@ func TestExcludedAndUnreadableFolders(t *testing.T) {
 	}
 }
 
-// If the file were treated as a copy of the source, deleting its other spelling would remove it.
+// The destination ignores case. If its file were accepted as the copy of a source name that differs
+// only in case, deleting the old spelling would remove the only copy.
 func TestDestinationThatIgnoresCase(t *testing.T) {
 	p := newPair(t, "file", "webdav")
 	p.from.put("Name", "x")

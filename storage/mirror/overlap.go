@@ -8,7 +8,7 @@ import (
 )
 
 // checkApart refuses local folders that overlap through a symbolic link, which their URLs do not
-// show. A sync would replace or delete files of its source.
+// reveal. With such folders a sync would replace or delete files of its own source.
 func checkApart(ends ...*end) error {
 	var folders []string
 	for _, x := range ends {

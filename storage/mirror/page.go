@@ -49,9 +49,10 @@ type page struct {
 type task struct {
 	*page
 	tree.Entry
-	// doubt reports that an earlier attempt may have written the destination or a temporary file.
+	// doubt is set if an earlier attempt may have written the destination or a temporary file.
 	doubt bool
-	// whole reports that the server has reported a wrong size for the source.
+	// whole is set if the server has reported a wrong size for the source, so that the reported
+	// size must be ignored.
 	whole bool
 	// release releases the task's connections. It is nil if the task has none.
 	release func()

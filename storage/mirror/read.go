@@ -34,7 +34,7 @@ type reader struct {
 	mode        fs.FileMode
 	contentType string
 	encoded     bool
-	// growing accepts a file that is appended to.
+	// growing allows the file to be appended to while it is read.
 	growing     bool
 	transferred func(n int) error
 
@@ -43,13 +43,13 @@ type reader struct {
 	checks []check
 }
 
-// check is a declared checksum. The digester is nil for a CRC-64.
+// check is a declared checksum to verify. Its digester is nil if the checksum is a CRC-64.
 type check struct {
 	want     content.Checksum
 	digester *content.Digester
 }
 
-// open opens a file. With whole, the size that a file server reports is ignored.
+// open opens a file. If whole is set, the size that a file server reports is ignored.
 func (x *end) open(ctx context.Context, path string, whole bool) (*reader, error) {
 	r := &reader{crc: crc64nvme.New(), growing: x.growing}
 	if x.store != nil {
@@ -183,8 +183,9 @@ func (t *task) openSource(ctx context.Context) (*reader, error) {
 	return r, nil
 }
 
-// checkResponse refuses a response of a web server that is not the listed file, such as a login page
-// with status 200. A file that has changed since the listing has a later time.
+// checkResponse refuses a web server's response that is not the listed file, such as a login page
+// with status 200. A file that has merely changed since the listing is recognized by its later
+// time, and is accepted.
 func (t *task) checkResponse(r *reader) error {
 	listed, got := t.Source, &r.version
 	if !t.source.scheme.OverHTTP() || r.encoded || listed.Size == got.Size || !got.ModTime.IsZero() && !sameTime(listed, got) {
@@ -207,8 +208,8 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 	if !isMissing(err) {
 		return err
 	}
-	// Web and FTP servers also report a file as missing if they refuse to send it, and all files
-	// are missing once the source is unmounted.
+	// Confirm with a second listing that the file is gone. Web and FTP servers also report a file
+	// as missing if they refuse to send it, and all files are missing once the source is unmounted.
 	if !t.source.scheme.HasBuckets() {
 		listed, listErr := t.stillListed(ctx)
 		switch {
@@ -224,7 +225,8 @@ func (t *task) sourceFailed(ctx context.Context, err error) error {
 	return nil
 }
 
-// stillListed lists the page's paths at the source again, at most once per page.
+// stillListed reports whether a second listing of the source still contains the entry's path. That
+// listing covers all paths of the page, and is made at most once per page.
 func (t *task) stillListed(ctx context.Context) (listed bool, err error) {
 	t.relistMu.Lock()
 	defer t.relistMu.Unlock()

@@ -15,7 +15,8 @@ import (
 	"godwit/transfer/tree"
 )
 
-// version converts a description, so that listings, responses and writes agree on one file.
+// version converts info to a normalized version, so that a file has the same version whether info
+// comes from a listing, a response or a write.
 func (x *end) version(info backend.Info) tree.Version {
 	switch {
 	case info.Link:
@@ -55,7 +56,7 @@ func (x *end) stat(ctx context.Context, path string) (*tree.Version, error) {
 	return new(x.version(info)), nil
 }
 
-// describe is Stat, except that a local link is not followed.
+// describe is like Stat, but does not follow a local symbolic link.
 func (x *end) describe(ctx context.Context, path string) (backend.Info, error) {
 	if x.files == nil {
 		return x.Stat(ctx, x.at(path))

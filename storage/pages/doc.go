@@ -1,11 +1,14 @@
 // Package pages stores the plans, reports and indexes of syncs.
 //
-// A page has about 1,000 entries of package tree. It is immutable, and its key is
-// pages/<sync>/<run>-<hash>: the run that wrote the page, and the hash of its encoding, which is
-// verified on reading. A later run refers to an unchanged page instead of writing it again.
+// A page holds about 1,000 entries of package tree, and is immutable. Its key is
+// pages/<sync>/<run>-<hash>, where <run> is the run that wrote the page and <hash> is the hash of
+// its encoding. The hash is verified on reading. A later run refers to an unchanged page instead of
+// writing it again.
 //
-// A run refers only to pages that it has written and to pages of the index. Therefore a page of an
-// ended run that no table names is never needed again, and [Store.Sweep] needs no lock.
+// A run refers only to pages that it has written and to pages of the index. Therefore, once a run
+// has ended, any of its pages that no table refers to is never needed again, and [Store.Sweep]
+// needs no lock.
 //
-// Pages are not records: a state store in a folder reads all its records when it is opened.
+// Pages are not stored as records, because a state store in a folder reads all its records when it
+// is opened.
 package pages

@@ -122,7 +122,7 @@ func (f Folder) ListVersions(ctx context.Context, prefix, startAfter string, lim
 	return listed, nil
 }
 
-// Delete implements [Objects]. It removes the folder of a sync with its last page.
+// Delete implements [Objects]. Deleting the last page of a sync also removes the sync's folder.
 func (f Folder) Delete(_ context.Context, key string, _ storage.Version) error {
 	const op = "remove page"
 	name, err := f.path(op, key)

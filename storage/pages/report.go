@@ -21,9 +21,9 @@ const (
 	maxFailurePages = 64
 )
 
-// Report yields the entries of a run with one of the outcomes, or with any outcome if none is given.
-// Folders that could not be listed come first, as failed entries. An entry with a pending action has
-// the outcome that it is planned to have. An error ends the sequence.
+// Report yields the entries of a run whose outcome is listed in only, or all entries if only is
+// empty. Folders that could not be listed come first, as failed entries. An entry with a pending
+// action is reported with its planned outcome. An error ends the sequence.
 func (s *Store) Report(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap, only []tree.Outcome) iter.Seq2[[]tree.Entry, error] {
 	wanted := func(o tree.Outcome) bool { return o != tree.Ignored && (len(only) == 0 || slices.Contains(only, o)) }
 	where := func(c tree.Counts) bool {
@@ -58,8 +58,9 @@ func (s *Store) Report(ctx context.Context, run int64, table tree.Table, gaps []
 	}
 }
 
-// Failures groups the gaps and the failed entries of a run by error code, the most frequent first.
-// It reads at most 64 pages, so the counts of a run with very many failures are lower bounds.
+// Failures groups a run's failed entries and gaps (folders that could not be listed) by error code,
+// the most frequent first. It reads at most 64 pages, so the counts of a run with very many
+// failures are lower bounds.
 func (s *Store) Failures(ctx context.Context, run int64, table tree.Table, gaps []tree.Gap) (failures []tree.Failure, err error) {
 	read := 0
 	for entries, err := range s.Report(ctx, run, table, gaps, []tree.Outcome{tree.Failed}) {
@@ -89,8 +90,8 @@ type Destination interface {
 	Concurrency() int
 }
 
-// Verify compares a destination with an index as [tree.Audit] does, and reads the files that need
-// it. An error ends the sequence; a lost page of the index is such an error.
+// Verify compares a destination with an index as [tree.Audit] does, and reads the files whose
+// content has to be checked. An error, such as a lost page of the index, ends the sequence.
 func (s *Store) Verify(ctx context.Context, index tree.Table, filter *tree.Filter, d Destination, content bool) iter.Seq2[[]tree.Entry, error] {
 	pages := func(yield func([]tree.Entry, error) bool) {
 		for page, err := range s.Pages(ctx, index, Query{}) {

@@ -49,9 +49,9 @@ type Store struct {
 	prefix  string
 
 	mu sync.Mutex
-	// known holds the names of the pages that Index has read most recently, oldest first. Only the
-	// run knownIn may refer to them, because a sweep may remove them afterwards. knownIn is 0 until
-	// a run asks for them.
+	// known holds the names of the pages that Index has read most recently, oldest first. Only one
+	// run, whose number is knownIn, may refer to these pages, because a sweep may remove them after
+	// that run. knownIn is 0 until a run asks for them.
 	known   []string
 	knownIn int64
 }

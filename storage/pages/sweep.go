@@ -22,9 +22,9 @@ const (
 	parallelDeletes = 8
 )
 
-// Sweep removes the pages that were written by runs numbered at most through and that no table in
-// keep refers to. Those runs must have ended permanently, and keep must include the index. Later
-// runs may be active.
+// Sweep removes the pages of the runs up to and including run number through, except for the pages
+// that a table in keep refers to. Those runs must have ended permanently, and keep must include the
+// index. Later runs may be active.
 func (s *Store) Sweep(ctx context.Context, through int64, keep ...tree.Table) error {
 	named := make(map[string]bool)
 	for _, table := range keep {

@@ -21,8 +21,8 @@ const (
 	readAhead = 8
 )
 
-// Append returns a table with further pages of a run, whose paths follow those of the table. It
-// ignores zero references and does not modify its argument.
+// Append returns table extended by refs, which are further pages of a run. Their paths must follow
+// those already in the table. Append ignores zero references and does not modify table.
 func (s *Store) Append(ctx context.Context, run int64, table tree.Table, refs ...tree.PageRef) (tree.Table, error) {
 	table = slices.Clone(table)
 	for _, ref := range refs {
@@ -140,9 +140,9 @@ func (s *Store) Pages(ctx context.Context, table tree.Table, q Query) iter.Seq2[
 	}
 }
 
-// Index yields the entries of an index for [tree.Input], from the page that follows the path after.
-// It reports lost pages to onLost and skips them, so that their paths are compared as in a first
-// run. Any other error ends the sequence.
+// Index yields the entries of an index for [tree.Input], starting with the first page that has a
+// path beyond the argument after. It reports lost pages to onLost and skips them, so that their
+// paths are compared as in a first run. Any other error ends the sequence.
 func (s *Store) Index(ctx context.Context, table tree.Table, after string, onLost func(error)) iter.Seq2[[]tree.Entry, error] {
 	return func(yield func([]tree.Entry, error) bool) {
 		s.forget()

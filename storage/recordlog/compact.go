@@ -34,7 +34,7 @@ type compaction struct {
 	buf  []byte
 }
 
-// compactIfDue starts a compaction if the log has more garbage than records.
+// compactIfDue starts a compaction if obsolete entries take up more of the log than current ones.
 func (l *Log) compactIfDue() {
 	l.mu.RLock()
 	garbage, live, gap := l.view.garbage(), l.view.live, l.view.damage.gap
@@ -63,7 +63,7 @@ func (l *Log) compact() error {
 		return err
 	}
 	if err = c.copyLive(end); err == nil {
-		// Now little is left to be synced under the lock.
+		// Sync now, so that little is left to sync while the lock is held.
 		err = l.sys.sync(c.next.f)
 	}
 	if err == nil {
@@ -74,7 +74,7 @@ func (l *Log) compact() error {
 		c.abandon()
 	}
 	if errors.Is(err, errBadEntry) {
-		// An entry was damaged after it had been read.
+		// An entry was damaged after the view had read it, so read the log again.
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return errors.Join(err, l.reload())
@@ -156,7 +156,7 @@ func removeAbandoned(path string) {
 	}
 }
 
-// copyLive copies the entries up to end that keys point to.
+// copyLive copies the newest entry of each key, up to the offset end.
 func (c *compaction) copyLive(end int64) error {
 	c.l.mu.RLock()
 	err := c.copyDamage()
@@ -274,8 +274,8 @@ func (c *compaction) flush(limit int) error {
 	return err
 }
 
-// finish copies what has been appended since and replaces the log. The lock is
-// held.
+// finish copies the entries that were appended during the compaction, and replaces the log. The
+// lock is held.
 func (c *compaction) finish() error {
 	l := c.l
 	noted, failedGeneration := l.notes.read()

@@ -119,7 +119,8 @@ func TestTornTail(t *testing.T) {
 		t.Fatal(err)
 	}
 	longer := readFile(t, path)
-	// The notes of root contain the last write by then, so they are restored.
+	// By now the notes in root's lock file record the last write as synced, so each case uses a
+	// fresh folder with only the log.
 	for cut := len(whole); cut < len(longer); cut++ {
 		for _, tail := range []string{"", strings.Repeat("\x00", len(longer)-cut)} {
 			other := t.TempDir()
@@ -127,7 +128,7 @@ func TestTornTail(t *testing.T) {
 			records := openRecords(t, other)
 			checkHolds(t, records, want)
 			if rec, err := records.Get(t.Context(), "torn"); err == nil && string(rec.Body) == "the last body" && tail != "" {
-				// Only its footer is missing.
+				// The last entry is readable, because only its footer is missing.
 				continue
 			}
 			version, err := records.Create(t.Context(), "torn", []byte("another"))

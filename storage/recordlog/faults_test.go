@@ -123,8 +123,8 @@ func TestFailedSyncOfTheFolder(t *testing.T) {
 	wantBody(t, l, "k", "3")
 }
 
-// Another process has replaced the log and may have died before it synced the folder: the log is
-// not used before the folder was synced.
+// Another process has replaced the log, and may have died before it synced the folder. The new log
+// must not be used until the folder has been synced.
 func TestForeignLogIsBelievedOnceTheFolderIsSynced(t *testing.T) {
 	root := t.TempDir()
 	l, other := openLog(t, root), openLog(t, root)
@@ -183,8 +183,8 @@ func TestReadsWaitForTheSync(t *testing.T) {
 	wantBody(t, l, "k", "body")
 }
 
-// The disk is full after some of the entries of one append: complete ones were written, the others
-// were not, and no partial entry is left.
+// The disk fills up in the middle of an append with several entries. The complete entries count as
+// written, the others do not, and no partial entry is left.
 func TestShortAppend(t *testing.T) {
 	bodies := []string{"first", "second", "third"}
 	for room := range 3*(entryFixed+1+6) + 1 {

@@ -62,7 +62,8 @@ var (
 type logHeader struct {
 	// generation counts the compactions of the store.
 	generation uint64
-	// base is the sequence number up to which all entries were synced before the file was renamed.
+	// base is the sequence number up to which all entries had been synced when this file was
+	// renamed to become the log.
 	base uint64
 	// length is the size of the file at that time, in bytes.
 	length int64

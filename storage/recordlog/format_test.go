@@ -143,7 +143,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// All results of decide.
+// TestDecide covers all results of decide.
 func TestDecide(t *testing.T) {
 	there := state{location: location{seq: 5, random: 6}, present: true}
 	damaged, hidden := there, state{kind: storage.ErrCorrupt}

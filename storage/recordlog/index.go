@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// blockSize bounds the locations of one block. Inserting moves half a block on
-// average, and a block costs one comparison of the search for it.
+// blockSize is the maximum number of locations in one block. It is a trade-off: an insertion moves
+// half a block on average, while more blocks mean more comparisons to find the right one.
 const blockSize = 256
 
 // location is a key and the position of its newest entry.
@@ -16,7 +16,7 @@ type location struct {
 	// offset and size are the position of the entry in the log, in bytes.
 	offset int64
 	size   uint32
-	// damaged: the body cannot be read.
+	// damaged is set if the entry's body cannot be read.
 	damaged bool
 	// seq and random make the version.
 	seq, random uint64
@@ -66,7 +66,7 @@ func (k *index) set(s location) (old location, replaced bool) {
 	block, at, ok := k.search(s.key)
 	if ok {
 		old = k.blocks[block][at]
-		// The key that is there already is kept: one copy of it is enough.
+		// Reuse the existing key string, so that only one copy stays in memory.
 		s.key = old.key
 		k.blocks[block][at] = s
 		return old, true
@@ -79,8 +79,8 @@ func (k *index) set(s location) (old location, replaced bool) {
 	return location{}, false
 }
 
-// split divides a full block in two. Keys are often added in order; then the block keeps all keys
-// but the last, which begins the next block.
+// split divides a full block in two. If the new key is the block's last, as it is when keys are
+// added in order, only that key moves to the new block.
 func (k *index) split(block, at int) {
 	b := k.blocks[block]
 	cut := len(b) / 2

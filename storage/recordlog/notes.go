@@ -5,9 +5,9 @@ import (
 	"os"
 )
 
-// notes are two numbers in the lock file, which all processes read and write. They are never
-// synced: after a power loss an old number is still true, and a missing one only makes the next
-// reader check more.
+// notes are two numbers that are kept in the lock file, and that all processes read and write; see
+// read for their meaning. They are never synced. After a power loss an old number is still valid,
+// and a missing number only makes the next reader check more.
 type notes struct {
 	f *os.File
 }
@@ -28,8 +28,8 @@ func openNotes(f *os.File) (notes, error) {
 
 // read returns the two notes; a note that was never written is 0.
 //
-// durable is the sequence number up to which everything has been synced. It must be read before the
-// log, so that the log contains all these entries.
+// durable is the sequence number up to which everything has been synced. The caller must read it
+// before reading the log, so that the log contains all entries up to that number.
 //
 // failedGeneration is the generation of a log whose sync has failed. Data that can still be read
 // from that file may not be on the disk even if later syncs succeed, so nothing in the file is
@@ -41,8 +41,9 @@ func (n notes) read() (durable, failedGeneration uint64) {
 	return decodeNote(b[durableAt:]), decodeNote(b[syncFailedAt:])
 }
 
-// setDurable records that everything up to seq has been synced, unless a higher number is recorded
-// already. If two processes race, the lower number may win, which is still correct.
+// setDurable records that everything up to seq has been synced. It does nothing if noted, the
+// number that was last read from the note, is not lower. If two processes race, the lower number
+// may win, which is still correct.
 func (n notes) setDurable(seq, noted uint64) error {
 	if seq <= noted {
 		return nil

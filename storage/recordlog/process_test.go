@@ -141,7 +141,7 @@ func TestKilledCompaction(t *testing.T) {
 	}
 }
 
-// checkCounted checks that the number is the acknowledged one or the next.
+// checkCounted checks that the stored number is acked, the last acknowledged value, or acked+1.
 func checkCounted(t *testing.T, records storage.RecordStore, acked int) storage.Record {
 	t.Helper()
 	rec, err := records.Get(t.Context(), "n")

@@ -36,7 +36,7 @@ type op struct {
 
 	// seq is the sequence number that must be durable before the outcome is reported.
 	seq uint64
-	// wrote: an entry was appended.
+	// wrote is set if an entry was appended for the operation.
 	wrote bool
 	// version and err are the outcome. They are set before done is closed.
 	version storage.Version
@@ -49,7 +49,7 @@ type queue struct {
 	mu sync.Mutex
 	// waiting is guarded by mu, as are the flags.
 	waiting []*op
-	// running: a goroutine executes operations until none waits.
+	// running is set while a goroutine executes operations, which it does until none are waiting.
 	running bool
 	// busy is held while that goroutine executes a batch.
 	busy   sync.Mutex
@@ -107,7 +107,7 @@ func (q *queue) remove(o *op) bool {
 	return true
 }
 
-// batchBytes is the size of the bodies at which a batch ends.
+// batchBytes is the total size of record bodies at which a batch is full.
 const batchBytes = 4 << 20
 
 // nextBatch removes and returns the operations to execute next.

@@ -13,15 +13,15 @@ import (
 type foundKind int
 
 const (
-	// foundNothing: the log ends here, or with an incomplete entry.
+	// foundNothing means that the log ends at this offset, or ends with an incomplete entry.
 	foundNothing foundKind = iota
-	// foundEntry: an entry as it was written.
+	// foundEntry is an intact entry.
 	foundEntry
-	// foundBadBody: an entry whose body is damaged.
+	// foundBadBody is an entry whose body is damaged.
 	foundBadBody
-	// foundBadHead: an entry of which only the footer is readable.
+	// foundBadHead is an entry of which only the footer is readable.
 	foundBadHead
-	// foundGap: unreadable bytes, which may contain entries of unknown keys.
+	// foundGap is a run of unreadable bytes, which may contain entries of unknown keys.
 	foundGap
 )
 
@@ -29,7 +29,7 @@ const (
 type scanned struct {
 	kind foundKind
 	off  int64
-	// size is the length in bytes; 0 for nothing.
+	// size is the length in bytes, or 0 for foundNothing.
 	size int64
 	// seq is the sequence number of the entry or, for a gap, of the following entry.
 	seq uint64

@@ -26,8 +26,8 @@ const (
 	damagedSuffix = ".damaged-"
 )
 
-// minGarbage is how many bytes of garbage a log may always have. It is small because every command
-// reads the garbage.
+// minGarbage is how many bytes of obsolete entries a log may always have without being compacted.
+// It is small because every command reads the whole log, including those entries.
 const minGarbage = 2 << 20
 
 // Log is a [storage.RecordStore] in one folder, which several processes of one machine may share.
@@ -41,7 +41,7 @@ type Log struct {
 	sys        systemCalls
 	// visit is called for each entry that Open reads; nil afterwards.
 	visit func(key string, body []byte)
-	// minGarbage is the constant, or less in tests.
+	// minGarbage equals the constant minGarbage, except in tests, which lower it.
 	minGarbage int64
 
 	// mu guards view and its contents.

@@ -64,7 +64,7 @@ func TestOpenAndVisit(t *testing.T) {
 	}
 }
 
-// If the folder was removed, keys are not reported as missing.
+// If the store's folder was removed, its keys must not be reported as merely missing.
 func TestRemovedFolderIsNoMissingRecord(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "state")
 	store, err := recordlog.Open(root)

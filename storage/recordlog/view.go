@@ -9,13 +9,14 @@ import (
 	"godwit/storage"
 )
 
-// view is one log file and the state that this process has read from it. The owner guards all
-// fields but f, info, header and users.
+// view is one log file, together with the state that this process has read from it. The view's
+// owner must guard all fields except f, info, header and users.
 type view struct {
 	f      *os.File
 	info   os.FileInfo
 	header logHeader
-	// users counts the operations that read f, and the owner.
+	// users is the reference count of f. It counts the operations that are reading f, plus one for
+	// the owner.
 	users atomic.Int32
 
 	keys index
@@ -32,7 +33,7 @@ type view struct {
 	// live is the length in bytes of all entries that are the newest of their key.
 	live   int64
 	damage damage
-	// syncFailed: a sync of the file has failed.
+	// syncFailed is set if a sync of the file has failed.
 	syncFailed bool
 }
 
@@ -40,7 +41,8 @@ type view struct {
 // entry may be among them are reported as damaged, so that an older entry is never returned
 // instead.
 type damage struct {
-	// hashes maps key hashes to the sequence numbers of entries without a readable head.
+	// hashes records the entries whose head is unreadable. It maps the hash of each entry's key to
+	// the entry's sequence number.
 	hashes map[uint64]uint64
 	// gap means that entries of unknown keys are missing. They may belong to any key whose newest
 	// known entry has a sequence number of at most gapSeq.
@@ -48,13 +50,13 @@ type damage struct {
 	gapSeq uint64
 	// tail means that acknowledged entries are missing from the end of the log.
 	tail bool
-	// inFile means that this file itself is damaged. A compacted log only has entries that describe
-	// earlier damage.
+	// inFile means that this file itself is damaged. It is false for a compacted log, which only
+	// carries entries that describe earlier damage.
 	inFile bool
 }
 
-// mayHide reports whether an entry of key newer than seq may be damaged. seq is the sequence number
-// of the newest readable entry, or 0.
+// mayHide reports whether the damaged entries may include an entry for key that is newer than seq.
+// seq is the sequence number of the key's newest readable entry, or 0.
 func (d *damage) mayHide(key string, seq uint64) bool {
 	if d.gap && seq <= d.gapSeq {
 		return true
@@ -123,9 +125,9 @@ func (v *view) isCurrent(info os.FileInfo) bool {
 	return os.SameFile(v.info, info) && info.Size() <= v.end
 }
 
-// advance reads the log from end to size. noted is the sequence number that was recorded as synced
-// before size was determined. advance stops at an incomplete entry that was never acknowledged,
-// which is a write in progress or a write interrupted by a crash.
+// advance reads the log from v.end up to size. noted is the sequence number that was recorded as
+// synced before size was determined. advance stops at an incomplete entry that was never
+// acknowledged, which is a write in progress or a write interrupted by a crash.
 func (v *view) advance(size int64, noted uint64) error {
 	v.durable = max(v.durable, noted)
 	s := &scanner{f: v.f, marks: v.header.marks, size: size}

@@ -148,8 +148,8 @@ func (l *Log) catchUp(noted uint64) error {
 // reload reads the log from its beginning. It syncs the folder first, because the process that
 // renamed the file may have died before doing so. mu is held.
 func (l *Log) reload() error {
-	// Read the note first, because a later note may describe a file that has replaced the opened
-	// file.
+	// Read the note before opening the log. A note that is read later may describe a newer file
+	// that has replaced the opened one.
 	noted, _ := l.notes.read()
 	v, err := openView(l.path)
 	if err != nil {
@@ -236,8 +236,9 @@ func (a *appender) add(o *op) {
 	}
 }
 
-// decide returns why an operation is refused, or whether it writes an entry. Deleting a missing
-// key does neither.
+// decide determines the outcome of an operation on a key in state st. It returns the kind of error
+// if the operation is refused, and otherwise reports whether an entry must be written. Deleting a
+// missing key is not refused and writes nothing.
 func decide(kind opKind, st state, old storage.Version) (refusal storage.Kind, write bool) {
 	switch {
 	case kind == opCreate && st.present:
@@ -279,8 +280,8 @@ func (a *appender) entry(o *op) {
 	o.seq, o.wrote = v.seq, true
 }
 
-// write appends the entries with one call. If only a part is written, complete entries stay,
-// because other processes may have read them; all later operations of the batch fail.
+// write appends the entries with one system call. After a short write, the complete entries are
+// kept, because other processes may have read them. All later operations of the batch fail.
 func (a *appender) write(sys systemCalls) {
 	if len(a.buf) == 0 {
 		return
@@ -323,8 +324,9 @@ func (a *appender) revert(u undo) {
 	}
 }
 
-// makeDurable syncs the log if an outcome of the batch depends on an entry that was written or read
-// and may not be durable. One sync covers all entries, including those of other processes.
+// makeDurable syncs the log if any outcome of the batch depends on an entry that may not be durable
+// yet, whether the batch wrote that entry or only read it. One sync covers all entries, including
+// those of other processes.
 func (l *Log) makeDurable(batch []*op) {
 	var need uint64
 	for _, o := range batch {
@@ -376,6 +378,6 @@ func (l *Log) markSyncFailed(v *view) {
 	l.mu.Lock()
 	v.syncFailed = true
 	l.mu.Unlock()
-	// If this fails, at least this process knows.
+	// If the note cannot be written, at least this process knows about the failed sync.
 	_ = l.notes.setSyncFailed(v.header.generation)
 }

@@ -26,8 +26,8 @@ type Account struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// As returns a new store with the settings of an account; unset settings come from s. A store that
-// is unusable because of its settings can still be the base for an account with its own endpoint
+// As returns a new store with the settings of an account; unset settings come from s. Even if s is
+// unusable because of its own settings, the result is usable if the account has its own endpoint
 // and credentials.
 func (s *Objects) As(a Account) (*Objects, error) {
 	cfg, ownIdentity := s.cfg, a.Find != nil || a.Unsigned
@@ -87,8 +87,9 @@ func (c *Config) useProfile(name string) error {
 	return nil
 }
 
-// useEndpoint replaces the server. The names of the state store stay reserved, because another
-// address may lead to the same server, and the path of an endpoint may begin with the bucket.
+// useEndpoint replaces the server. The state store's object names stay reserved, because a
+// different address may lead to the same server. Names are also checked with the endpoint's path
+// prepended, because that path may begin with the bucket.
 func (c *Config) useEndpoint(endpoint string, dial func(context.Context, string) (net.Conn, error)) {
 	c.Endpoint, c.dial = endpoint, dial
 	if u, err := url.Parse(endpoint); err == nil && c.Reserved != nil {

@@ -20,9 +20,9 @@ import (
 // parts of such an upload must have no checksums either.
 const noChecksumPrefix = "plain:"
 
-// Slack when a server's times are compared with ours. S3 dates have whole
-// seconds; without a Date header the clocks may differ by as much as
-// signatures allow.
+// These are the tolerances for comparing a server's times with ours. dateSlack allows for S3 dates
+// having whole seconds. unknownSlack applies without a Date header, when the clocks may differ by
+// as much as signatures allow.
 const (
 	dateSlack    = 2 * time.Second
 	unknownSlack = 15 * time.Minute
@@ -167,11 +167,12 @@ func isContentType(s string) bool {
 	return s != "" && len(s) <= 256 && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
-// abortLeftovers aborts uploads that an earlier Begin may have left: those of exactly this key,
-// not older than since, without parts. S3 returns no metadata of uploads, so another client's
-// upload of the same key at the same time may be aborted too; that client has to start again.
-// Without the permission to list uploads nothing is aborted, and the bucket's lifecycle rule has
-// to do it.
+// abortLeftovers aborts the uploads that an earlier Begin may have left behind. Those are the
+// uploads for exactly this key that are not older than since and have no parts.
+//
+// S3 returns no metadata for uploads, so another client's simultaneous upload to the same key may
+// be aborted too; that client has to start again. Without the permission to list uploads nothing is
+// aborted, and the cleanup is left to the bucket's lifecycle rule.
 func (s *Objects) abortLeftovers(ctx context.Context, name, bucket, key string, since time.Time) error {
 	found, err := s.recentUploads(ctx, name, bucket, key, since)
 	if errors.Is(err, storage.ErrDenied) || errors.Is(err, storage.ErrUnsupported) {

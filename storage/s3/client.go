@@ -48,8 +48,8 @@ func newCore(cfg Config) (*minio.Core, error) {
 	return core, nil
 }
 
-// byPriority keeps the requests for leases on connections of their own, which are not closed when
-// other requests are canceled or time out.
+// byPriority is a transport that sends lease requests over separate connections, so that those
+// connections are not closed when other requests are canceled or time out.
 type byPriority struct{ lease, other http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.

@@ -14,8 +14,8 @@ import (
 	"godwit/storage/s3/answers"
 )
 
-// Complete may take completeTimeout plus the object's size at assemblyRate:
-// some servers copy all parts before they answer (versitygw).
+// The timeout for Complete is completeTimeout plus the time to copy the object at assemblyRate,
+// because some servers, such as versitygw, copy all parts before they respond.
 const (
 	completeTimeout = 2 * time.Minute
 	assemblyRate    = 16 << 20 // bytes a second
@@ -39,7 +39,7 @@ func (s *Objects) Complete(ctx context.Context, up storage.Upload, parts []stora
 	for n := 0; ; n++ {
 		switch err = s.checkAbsent(ctx, op, up.Name, opts); {
 		case errors.Is(err, storage.ErrExists) && len(parts) > 0:
-			// An upload that is gone takes precedence, as in the server's own response.
+			// If the upload is gone, report that instead of ErrExists, as the server itself would.
 			id, _ := uploadID(up)
 			if _, listErr := s.isEmpty(ctx, up.Name, bucket, key, id); errors.Is(listErr, storage.ErrNoUpload) {
 				err = listErr
@@ -146,8 +146,8 @@ func (s *Objects) assemble(ctx context.Context, up storage.Upload, bucket, key s
 	return nil
 }
 
-// describesObject reports whether a response describes an object. minio-go treats such a response
-// as an error if the bucket name is missing.
+// describesObject reports whether a response body describes an object, and thus means success.
+// minio-go treats such a response as an error if the bucket name is missing.
 func describesObject(answer []byte) bool {
 	var object struct {
 		XMLName xml.Name
@@ -176,11 +176,11 @@ func (s *Objects) confirm(ctx context.Context, name string, opts storage.Complet
 }
 
 // completeOutcome derives the outcome of a Complete from its error and from the object that exists
-// afterwards. The empty kind is success.
+// afterwards. An empty kind means success.
 //
-// If the object's token can be read, it alone decides. Our token means success whatever the
-// response was. A different token means failure even after a successful response, because for an
-// upload that is gone a server may return any object of that name (versitygw does).
+// If the object's token can be read, it alone decides. Our token means success, whatever the
+// response was. A different token means failure even after a successful response: if the upload is
+// gone, some servers, such as versitygw, respond with whichever object has that name.
 func completeOutcome(opts storage.CompleteOptions, err error, info storage.ObjectInfo, statErr error) (storage.Kind, error) {
 	absent := errors.Is(statErr, storage.ErrNotFound)
 	switch {

@@ -44,8 +44,8 @@ func putParts(t *testing.T, os *s3.Objects, name, token string, contents ...stri
 	return up, parts, opts
 }
 
-// A Complete that fails once, in any way, publishes the object once when it is repeated as its
-// error allows.
+// If Complete fails once, in any way, and is retried as its error allows, the object is published
+// exactly once.
 func TestCompleteFaults(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault s3test.Fault
@@ -87,7 +87,8 @@ func TestCompleteFaults(t *testing.T) {
 	}
 }
 
-// If the conflict of a condition persists, S3 requires the parts to be sent again.
+// If the server keeps reporting a conflict for the conditional request, S3 requires the parts to be
+// sent again.
 func TestCompleteConflictStays(t *testing.T) {
 	for code, want := range map[string]storage.Kind{
 		"ConditionalRequestConflict": storage.ErrNoUpload, "OperationAborted": storage.ErrConflict,
@@ -133,7 +134,8 @@ func TestChecksumRefused(t *testing.T) {
 	}
 }
 
-// A retried Begin aborts the upload that the lost one has left, and no other.
+// A retried Begin aborts the upload that was created by the Begin whose response was lost, and no
+// other upload.
 func TestBeginRetryAbortsLeftovers(t *testing.T) {
 	f := s3test.NewFake(t)
 	server := time.Now().Add(10 * time.Minute) // its clock is ahead

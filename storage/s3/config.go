@@ -73,7 +73,8 @@ const (
 	AddressVirtual Addressing = "virtual"
 )
 
-// lookups are the corresponding values of minio-go. The AWS files may have "auto".
+// lookups maps addressing styles to the corresponding values of minio-go. It includes "auto", which
+// may appear in the AWS files.
 var lookups = map[Addressing]minio.BucketLookupType{
 	AddressAuto: minio.BucketLookupAuto, "auto": minio.BucketLookupAuto,
 	AddressPath: minio.BucketLookupPath, AddressVirtual: minio.BucketLookupDNS,

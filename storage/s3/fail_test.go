@@ -90,7 +90,8 @@ func TestCompleteOutcome(t *testing.T) {
 	}
 }
 
-// With equal parts, all offsets are right as soon as two parts exist, whichever are missing.
+// If the parts have equal sizes, any two parts are enough to get all offsets right, whichever parts
+// are missing.
 func TestAssignOffsetsOfEqualParts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.Int64Range(1, 1<<30).Draw(t, "size")
@@ -120,7 +121,7 @@ func TestAssignOffsetsOfEqualParts(t *testing.T) {
 	})
 }
 
-// With growing parts, the offsets of the first contiguous ones are right, and the others are
+// If the part sizes grow, the parts before the first gap get the right offsets, and the others are
 // omitted.
 func TestAssignOffsetsOfGrowingParts(t *testing.T) {
 	parts := []storage.Part{{Number: 1, Size: 5}, {Number: 2, Size: 5}, {Number: 3, Size: 10}, {Number: 5, Size: 10}}

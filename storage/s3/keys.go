@@ -69,9 +69,9 @@ func (s *Objects) pageThrough(ctx context.Context, q KeyQuery, yield func(Key, e
 	for empty := 0; empty < maxEmptyPages; empty++ {
 		var body string
 		err := s.retryRead(ctx, op, name, func(ctx context.Context, t *exchange) (err error) {
-			// The listing functions of minio-go treat any XML or HTML as an empty bucket, and
-			// follow a repeating token forever. The call below is minio-go's only GET on a bucket
-			// that returns the raw body.
+			// Avoid the listing functions of minio-go, which treat any XML or HTML as an empty
+			// bucket, and follow a repeating token forever. GetBucketPolicy is its only GET on a
+			// bucket that returns the raw body, so call that and replace its query.
 			t.query = strings.ReplaceAll(query.Encode(), "+", "%20")
 			body, err = s.core.GetBucketPolicy(ctx, q.Bucket)
 			return err
@@ -132,7 +132,7 @@ func (p keyPage) advance(query url.Values, last string) {
 	query.Set("marker", cmp.Or(p.marker, last))
 }
 
-// parseKeyPage parses a page whose keys must all have a prefix.
+// parseKeyPage parses a page of a listing, whose keys must all begin with prefix.
 func parseKeyPage(body, prefix string) (keyPage, error) {
 	var doc struct {
 		XMLName                                         xml.Name
@@ -175,7 +175,8 @@ func parseKeyPage(body, prefix string) (keyPage, error) {
 		if object.Size != nil {
 			key.Size = max(*object.Size, -1)
 		}
-		// Merging, unlike sorting, preserves the evidence of whether the server sorts.
+		// Merge the prefixes into the keys instead of sorting both, so that callers can still
+		// detect a server that does not sort.
 		for len(prefixes) > 0 && prefixes[0].Name < key.Name {
 			page.keys, prefixes = append(page.keys, prefixes[0]), prefixes[1:]
 		}

@@ -16,9 +16,10 @@ import (
 // is 0 even for a nonempty part. Only a caller that has recorded the checksum under the same ETag
 // may rely on such a part.
 //
-// S3 does not store offsets. Up to the first missing part number they are derived from the sizes.
-// Beyond that they assume parts of equal size, and a caller with a different plan must compare them
-// with its plan. Parts that fit no plan of equal parts are omitted.
+// S3 does not store offsets. Up to the first missing part number, the offsets are derived from the
+// sizes. After that, they are computed on the assumption that all parts have the same size, so a
+// caller that plans parts of different sizes must check them against its plan. Parts that
+// contradict the assumption are omitted.
 func (s *Objects) ListParts(ctx context.Context, up storage.Upload) ([]storage.Part, error) {
 	const op = "list parts"
 	bucket, key, err := s.split(op, up.Name)
@@ -66,8 +67,9 @@ func convertParts(page []minio.ObjectPart) []storage.Part {
 	return parts
 }
 
-// assignOffsets sorts the parts and sets their offsets. The argument equal is the common size of
-// all parts but the last, the constant unequal if their sizes differ, or 0 if unknown.
+// assignOffsets sorts the parts and sets their offsets. The argument equal is the size shared by
+// all parts except the last. It is the constant unequal if their sizes differ, and 0 if that is
+// unknown.
 func assignOffsets(parts []storage.Part, equal int64) []storage.Part {
 	slices.SortFunc(parts, func(a, b storage.Part) int { return a.Number - b.Number })
 	if equal == 0 {
@@ -89,8 +91,8 @@ func assignOffsets(parts []storage.Part, equal int64) []storage.Part {
 	return placed
 }
 
-// equalSize is the size that all parts but the last have in common, or unequal.
-// A part is surely not the last when another one follows it.
+// equalSize returns the size shared by all parts except the last, or the constant unequal. A part
+// is known not to be the last only if another part follows it.
 func equalSize(parts []storage.Part) int64 {
 	if len(parts) < 2 {
 		return unequal
@@ -104,7 +106,7 @@ func equalSize(parts []storage.Part) int64 {
 	return size
 }
 
-// unequal stands for the size of parts that differ.
+// unequal is used in place of a part size if the parts have different sizes.
 const unequal int64 = -1
 
 // maxLayouts is how many uploads' layouts are kept.
@@ -114,13 +116,13 @@ const maxLayouts = 4096
 // assignOffsets has to guess.
 type layouts struct {
 	mu sync.Mutex
-	// size is the size of all parts but the last by Upload.ID, or unequal;
-	// guarded by mu.
+	// size maps each Upload.ID to the size shared by all parts except the last, or to the constant
+	// unequal. It is guarded by mu.
 	size map[string]int64
 }
 
-// add records the position of a part. The first part alone is ignored, because it may be the only
-// part, and shorter than announced.
+// add records the part size that a part's number and offset imply. Part 1 is ignored, because it
+// may be the only part, and shorter than announced.
 func (l *layouts) add(id string, number int, offset, size int64) {
 	if number == 1 {
 		return

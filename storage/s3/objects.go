@@ -45,7 +45,7 @@ type Objects struct {
 	noChecksumMode atomic.Bool
 	// conditional is set when the server has shown that it accepts conditional writes.
 	conditional atomic.Bool
-	// layouts helps ListParts to place parts.
+	// layouts helps ListParts to compute the offsets of parts.
 	layouts layouts
 	// sites holds the stores for other servers, keyed by site name.
 	sites sync.Map
@@ -70,8 +70,9 @@ func OpenObjects(cfg Config) (*Objects, error) {
 // Limits implements [storage.ObjectStore].
 func (s *Objects) Limits() storage.Limits {
 	return storage.Limits{
-		// An interruption loses the current part of each connection. Larger parts are not faster,
-		// because the total number of bytes in flight is the same.
+		// The smallest part size is preferred, because an interruption loses the current part of
+		// each connection. Larger parts are not faster, because the total number of bytes in flight
+		// is the same.
 		MinPart: minPart, MaxPart: maxPart, Preferred: minPart, MaxParts: maxParts,
 		MaxPut: minPart, Buffered: true, Fenced: true, Checkpoint: checkpoint,
 	}
@@ -94,8 +95,8 @@ func (s *Objects) Stat(ctx context.Context, name string) (storage.ObjectInfo, er
 	return info, err
 }
 
-// withChecksum calls describe with a request for the checksum, and without one if the server
-// refuses that.
+// withChecksum calls describe(true), which asks the server for the object's checksum. If the server
+// refuses that, it calls describe(false).
 func (s *Objects) withChecksum(describe func(wanted bool) error) error {
 	wanted := !s.noChecksumMode.Load()
 	err := describe(wanted)

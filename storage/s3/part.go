@@ -18,7 +18,7 @@ import (
 	"godwit/storage/s3/answers"
 )
 
-// A part's request may take partTimeout plus its size at slowestRate.
+// The timeout for sending a part is partTimeout plus the time to transfer the part at slowestRate.
 const (
 	partTimeout = time.Minute
 	slowestRate = 64 << 10 // bytes a second

@@ -199,7 +199,7 @@ func (s *Records) fail(t *exchange, op, key string, n answers.RequestKind, err e
 	}
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchBucket:
-		// Without its bucket it is unknown whether a record exists.
+		// If the bucket is missing, it is unknown whether the record exists.
 		e.Kind = storage.ErrUnavailable
 	case "ExistingObjectIsDirectory":
 		// A record key is never a folder. versitygw returns this code when a create races with a

@@ -9,8 +9,8 @@ import (
 	"godwit/storage"
 )
 
-// Retries of requests that are safe to repeat: four attempts, full jitter. Further retries are up
-// to the caller.
+// Requests that are safe to repeat get four attempts, with exponential backoff and full jitter.
+// Further retries are up to the caller.
 const (
 	attempts     = 4
 	firstBackoff = 100 * time.Millisecond
@@ -41,7 +41,7 @@ func repeatable(err error) bool {
 	return false
 }
 
-// pause waits before attempt n+2. It returns false if ctx ends first.
+// pause waits before a retry; n is 0 for the first retry. It returns false if ctx ends first.
 func pause(ctx context.Context, n int) bool {
 	ceiling := min(firstBackoff<<n, maxBackoff)
 	select {

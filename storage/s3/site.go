@@ -9,8 +9,9 @@ import (
 	"godwit/storage"
 )
 
-// Site identifies the server of c and how requests to it are made, without credentials. The result
-// is a URL whose query has the region and the addressing style, or only the query for AWS.
+// Site returns a string that identifies the server of c and how requests to it are made. It
+// contains no credentials. The result is the server's URL, with the region and the addressing style
+// in the query. For AWS it is only the query.
 func (c Config) Site() string {
 	c = c.withDefaults()
 	if c.Endpoint == DefaultEndpoint {
@@ -61,8 +62,8 @@ func Unusable(pool *storage.BufferPool, err error) *Objects {
 	return failing(Config{Pool: pool}, fmt.Errorf("AWS_ENDPOINT_URL or another setting of AWS is wrong: %w", err))
 }
 
-// Failing returns a store whose requests all fail with err. It has the site of s, because a transfer
-// records that site and may then use it with other credentials.
+// Failing returns a store whose requests all fail with err. The store reports the same site as s,
+// because a transfer records that site and may later use it with other credentials.
 func (s *Objects) Failing(err error) *Objects {
 	return failing(Config{Pool: s.pool, Endpoint: s.cfg.Endpoint, Region: s.cfg.Region, Addressing: s.cfg.Addressing}, err)
 }

@@ -24,8 +24,8 @@ const (
 	// idleTimeout is shorter than what servers use (minio 30 s, AWS about
 	// 20 s), so that we close an idle connection before they do.
 	idleTimeout = 15 * time.Second
-	// idlePerHost covers the parts in flight of a busy node; with fewer, each
-	// part would dial anew.
+	// idlePerHost is the number of idle connections kept per host. It covers the parts in flight of
+	// a busy node; with fewer, each part would need a new connection.
 	idlePerHost = 256
 	// writePiece is the size in bytes of one write to the socket.
 	writePiece = 1 << 20
@@ -33,9 +33,9 @@ const (
 	maxResponseHeader = 256 << 10
 )
 
-// newTransport returns a transport for one store. Only AWS is reached through the environment's
-// proxy: other stores are often in the local network. The time until a response is limited by
-// contexts, because it depends on the operation.
+// newTransport returns a transport for one store. The environment's proxy is used only for AWS,
+// because other stores are often in the local network. The transport has no response timeout;
+// contexts set one, because it depends on the operation.
 func newTransport(cfg Config) *http.Transport {
 	var proxy func(*http.Request) (*url.URL, error)
 	if aws.IsAWS(cfg.Endpoint) && cfg.dial == nil {
@@ -110,8 +110,9 @@ func (p *payload) Close() error {
 	return nil
 }
 
-// exchange is one request with its additional options, and what is known of the response. It is
-// stored in the request's context, because minio-go gives no other access to the HTTP request.
+// exchange holds the additional options of one request, and the details observed in its response.
+// It is stored in the request's context, because minio-go gives no other access to the HTTP
+// request.
 type exchange struct {
 	ctx context.Context
 	// bucket is the one that the request is about.
@@ -203,7 +204,8 @@ func (t *exchange) reader() io.ReadCloser {
 	return &payload{Reader: bytes.NewReader(t.body), done: t.bodies.Done}
 }
 
-// exchangeTransport applies exchanges to requests.
+// exchangeTransport is a transport that applies the exchange in a request's context to that
+// request.
 type exchangeTransport struct {
 	next                                  *aws.Transport
 	unsigned, requesterPays, awaitRenewal bool

@@ -8,8 +8,8 @@ import (
 	"godwit/storage"
 )
 
-// must returns a function that returns the value, or ends the test after an error. It is called in
-// two steps, because a call with two results must be the only argument.
+// must returns a function that returns value, or fails the test if err is not nil. It is used as
+// must(f())(t), because a call with two results must be the only argument of a function.
 func must[T any](value T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()

@@ -126,8 +126,9 @@ func (f *Faults) decide(op Op, name string) Fault {
 	return f.Hook(call)
 }
 
-// do makes one call. The function drop releases the result of an executed call whose outcome is
-// reported as unknown; it is not called after an error.
+// do makes one call and applies its fault. If the call succeeds but is reported as having an
+// unknown outcome, do passes the result to drop to release it. drop is not called if the call
+// itself fails.
 func do[T any](ctx context.Context, f *Faults, op Op, name string, run func() (T, error), drop func(T)) (T, error) {
 	var none T
 	fault := f.decide(op, name)

@@ -18,7 +18,8 @@ func TestFaultsPass(t *testing.T) {
 	})
 }
 
-// Each fault of a create: the error, and whether the call was executed.
+// TestFaultsOfAWrite checks, for each fault of a Create, the returned error and whether the call
+// was executed.
 func TestFaultsOfAWrite(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault   storagetest.Fault

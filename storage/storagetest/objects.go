@@ -22,8 +22,8 @@ type ObjectFixture struct {
 	Leftovers func(t *testing.T) []string
 	// BadNames are names the store must refuse with ErrInvalid.
 	BadNames []string
-	// Damage changes a stored part behind the store's back so that its
-	// checksum no longer holds; nil where a test cannot do that.
+	// Damage changes a stored part behind the store's back so that its checksum no longer matches.
+	// It is nil if the test cannot do that.
 	Damage func(t *testing.T, up storage.Upload, part storage.Part)
 }
 
@@ -129,7 +129,8 @@ func objectInvisible(t *testing.T, f ObjectFixture) {
 func objectBeginAgain(t *testing.T, f ObjectFixture) {
 	since := time.Now().Add(-time.Second)
 	b := begin(t, f, 1)
-	// The upload has no parts, because none can be stored without its id.
+	// The upload has no parts, because a caller whose Begin had an unknown outcome lacks the id
+	// that is needed to store any.
 	for _, store := range []storage.ObjectStore{f.Store, f.Second} {
 		b.up = must(store.Begin(t.Context(), b.up.Name, storage.BeginOptions{
 			Token: b.token, Size: b.size(), Retry: true, Since: since,
@@ -245,7 +246,8 @@ func objectNoUpload(t *testing.T, f ObjectFixture) {
 	}
 	wantNoLeftovers(t, f)
 
-	// Another upload's object with the same name does not complete this one.
+	// An object with the same name from a different upload must not make this upload look
+	// completed.
 	other := newTestUpload(f, b.up.Name, 1)
 	other.begin(t)
 	other.storeAll(t)

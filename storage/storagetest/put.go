@@ -13,8 +13,8 @@ func (b *testUpload) put(t *testing.T, store storage.ObjectStore, opts storage.C
 	return store.Put(t.Context(), b.up.Name, []byte(b.content[0]), opts)
 }
 
-// objectPut repeats a Put in the same and in another instance, as after a lost response or after a
-// crash, which also loses the content.
+// objectPut repeats a Put in the same instance of the store, as after a lost response, and in
+// another instance, as after a crash, which also loses the content.
 func objectPut(t *testing.T, f ObjectFixture) {
 	b := newTestUpload(f, f.NewName(t), 1)
 	opts := b.options()

@@ -15,8 +15,9 @@ const (
 	// checkInterval is the time between two checks of the members or the task, in case a report
 	// was lost.
 	checkInterval = 5 * time.Minute
-	// cancelDelay is how long members have to respond to CheckMembers before they are canceled.
-	// Canceling a failed member would discard its bytes.
+	// cancelDelay is how long members have to respond to CheckMembers before they are canceled. The
+	// delay lets members that have already failed report that, because canceling them would discard
+	// their bytes.
 	cancelDelay = 5 * time.Second
 	// maxMemberBytes bounds the ids of all members, so that they fit into a record.
 	maxMemberBytes = 3 << 20
@@ -24,8 +25,9 @@ const (
 	memberOverhead = 3
 )
 
-// New returns the state of a group with a normalized spec, and its first effects. The group takes
-// over the members in adopt from its parent before it enables itself; see RetrySpec.
+// New returns the initial state and the first effects of a group with a normalized spec. For a
+// group that retries another group, adopt lists the members to take over from that parent group.
+// The new group enables itself once it has taken them over; see RetrySpec.
 func New(spec Spec, now time.Time, adopt ...string) (State, []Effect) {
 	m := &machine{now: now, State: State{
 		Spec: spec, Phase: PhaseOpen, Created: now,
@@ -100,8 +102,8 @@ func (m *machine) handle(ev Event) *errcode.Error {
 	return nil
 }
 
-// onEnable does nothing if the group is enabled, or will enable itself when it
-// has adopted its members.
+// onEnable handles the Enable command. It does nothing if the group is already enabled, or is still
+// adopting members and will enable itself afterwards.
 func (m *machine) onEnable() {
 	if m.Phase == PhaseOpen && len(m.Adopting) == 0 {
 		m.enable()

@@ -67,20 +67,21 @@ func (p Phase) Ended() bool { return p == PhaseDone || p == PhaseFailed }
 // MaxMembers is the maximum number of members of a group.
 const MaxMembers = 100_000
 
-// State is the state of a group. The record has all of it except the phases of members, which can
-// be read again before the group decides. Members, Completed, Failed and Canceled do not change
-// after the decision.
+// State is the state of a group. All of it is recorded except the phases of the members, which can
+// be read again until the group decides its outcome. Members, Completed, Failed and Canceled do not
+// change after that decision.
 type State struct {
 	Spec  Spec
 	Phase Phase
 	// Run distinguishes this group and its tasks from earlier groups with the same id. It is "" in
 	// old records.
 	Run string
-	// Adopting lists, in order, the members of Spec.Parent that are to be retried as members of
-	// this group. It is nil once all are adopted; until then the record does not list them in
+	// Adopting lists, in order, the members of Spec.Parent that this group must take over and
+	// retry. It is nil once all of them are adopted. Until then, the record does not list them in
 	// Members.
 	Adopting []string
-	// Members maps the id of each member to the phase in which it ended, or to "".
+	// Members maps the id of each member to the phase in which it ended, or to "" if it is not
+	// known to have ended.
 	Members map[string]transfer.Phase
 	// MembersUnread means that some members are stored outside the group's own record and have not
 	// been read yet. No transfer can join until they are read.
@@ -90,7 +91,7 @@ type State struct {
 	// Unsuccessful are the members that had not completed when the group decided,
 	// in order.
 	Unsuccessful []string
-	// TaskID is the id of the task, "" before the group fires and without a task.
+	// TaskID is the id of the group's task. It is "" if the group has not fired yet or has no task.
 	TaskID                     string
 	Created, Enabled, Finished time.Time
 	// AutoEnable is when the group enables itself, zero for never.
@@ -107,9 +108,9 @@ type memory struct {
 	bytes int
 	// adopting are the ids in State.Adopting that are not adopted yet.
 	adopting map[string]bool
-	// decision is set from the time the group decides until the decision is recorded. uncreated
-	// lists the tasks that must be created first. taskEnded means that the group's task has already
-	// ended.
+	// decision holds the group's outcome from the time it is decided until it is recorded.
+	// uncreated lists the tasks that must be created before the outcome is recorded. taskEnded
+	// means that the group's task has already ended.
 	decision  *decision
 	uncreated []Effect
 	taskEnded bool

@@ -58,7 +58,7 @@ func (m *machine) conclude(err *errcode.Error) {
 	m.recordDecision()
 }
 
-// markCreated removes an existing task from the list of tasks to create.
+// markCreated removes a task from the list of tasks to create, once the task exists.
 func (m *machine) markCreated(is func(Effect) bool) {
 	if m.memory.decision != nil {
 		m.memory.uncreated = slices.DeleteFunc(slices.Clone(m.memory.uncreated), is)

@@ -20,9 +20,9 @@ type (
 	ReadMembers struct{}
 	// StartMembers starts the named members that are idle.
 	StartMembers struct{ IDs []string }
-	// CheckMembers reads the phases of all members. The responses are Ended for each member that
-	// has ended, Left for each member without a record, and Retried for each failed member that is
-	// running again.
+	// CheckMembers reads the phases of all members. The caller responds with Ended for each member
+	// that has ended, with Left for each member whose record is gone, and with Retried for each
+	// failed member that is running again.
 	CheckMembers struct{}
 	// CancelMembers cancels the named members that have not ended.
 	CancelMembers struct{ IDs []string }

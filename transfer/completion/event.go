@@ -7,7 +7,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Event is an input of Apply. The set is closed.
+// Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
 // Commands. Each may be refused, see Apply.
@@ -36,7 +36,7 @@ type (
 	Retried struct{ ID string }
 	// MembersRead answers ReadMembers.
 	MembersRead struct{ IDs []string }
-	// Adopted answers Adopt for one member: its record names this group, and it was retried.
+	// Adopted is the response to Adopt for a member that was moved to this group and retried.
 	Adopted struct{ ID string }
 	// AdoptFailed answers Adopt for one member that is gone or belongs to another group. Temporary
 	// errors are retried by the caller.

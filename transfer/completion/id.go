@@ -29,9 +29,9 @@ func withRun(group, run string) string {
 	return group + "-" + run
 }
 
-// derive adds a prefix to an id, within its namespace. If the result is too long, its end is
-// replaced by a digest. Only such results have exactly the maximum length, so different ids have
-// different results.
+// derive adds a prefix to an id, keeping the id's namespace. If the result is too long, its end is
+// replaced by a digest. Only shortened results have exactly the maximum length, so they cannot
+// collide with unshortened results.
 func derive(prefix, id string) string {
 	return namespace.Derive(id, func(id string) string { return withPrefix(prefix, id) })
 }
@@ -48,8 +48,8 @@ func withPrefix(prefix, id string) string {
 // retrySuffix separates an id from the number of the retry.
 const retrySuffix = "-r"
 
-// RetryID returns the id of the group that retries parent: id-r1, then id-r2 for a retry of that
-// group.
+// RetryID returns the id of the group that retries parent. The retry of the group "id" is "id-r1",
+// the retry of "id-r1" is "id-r2", and so on.
 func RetryID(parent Spec) string {
 	ns, base := namespace.Split(parent.ID)
 	number := 0

@@ -20,8 +20,8 @@ func (m *machine) membersMatter() bool {
 
 func (m *machine) ended() int { return m.Completed + m.Failed + m.Canceled }
 
-// onJoin adds a member. While members are being read, it is not known whether a transfer has
-// joined before.
+// onJoin adds a member. It refuses new members while the member list is still being read, because
+// the transfer may have joined before.
 func (m *machine) onJoin(id string) *errcode.Error {
 	if _, member := m.Members[id]; member {
 		return nil
@@ -88,8 +88,8 @@ func (m *machine) counter(phase transfer.Phase) *int {
 	return new(int)
 }
 
-// onEnded sets the phase of a member that has ended. Only failed members can be retried, so later
-// reports about other ended members are ignored.
+// onEnded records the phase in which a member has ended. Later reports can change that phase only
+// for a failed member, because only failed members can be retried.
 func (m *machine) onEnded(ev Ended) {
 	phase, member := m.Members[ev.ID]
 	if !member || !m.membersMatter() || !ev.Phase.Terminal() || phase.Terminal() && phase != transfer.PhaseFailed {
@@ -188,8 +188,9 @@ func (m *machine) onAdopted(id string, member bool) {
 	m.enableAdopted()
 }
 
-// enableAdopted enables a group that has adopted all its members. The record then lists them in
-// Members, so the members stored outside the record must also have been read.
+// enableAdopted enables a group that has adopted all its members. It also waits until the members
+// stored outside the record have been read, because the record of an enabled group lists all
+// members in Members.
 func (m *machine) enableAdopted() {
 	if m.Phase == PhaseOpen && len(m.Adopting) > 0 && len(m.memory.adopting) == 0 && !m.MembersUnread {
 		m.enable()

@@ -50,8 +50,8 @@ func Normalize(s Spec, now time.Time) (Spec, *errcode.Error) {
 	return s, nil
 }
 
-// checkID also refuses dots: a group's id is part of the ids of its deliveries, whose signed parts
-// are separated by dots.
+// checkID checks the id of a group. Dots are not allowed, because the id becomes part of the ids of
+// webhook deliveries, and a delivery's signed fields are separated by dots.
 func checkID(id string) *errcode.Error {
 	if request.CheckID(id) != nil || strings.Contains(id, ".") {
 		return invalid(errcode.ID, "id",
@@ -86,8 +86,8 @@ func checkTimes(s Spec, now time.Time) *errcode.Error {
 	return nil
 }
 
-// checkTask refuses a task whose transfers would join this same group, which must end before they
-// are created.
+// checkTask refuses a task that would create transfers as members of this same group. The group is
+// already closed when its task creates them.
 func checkTask(s Spec) *errcode.Error {
 	if s.Task == nil || s.Task.Kind != task.Submit || s.Task.Template == nil {
 		return nil

@@ -25,7 +25,7 @@ type simulation struct {
 	// answers are events that the owner has not received yet.
 	answers []Event
 	// members are the transfers whose records name the group. acknowledged are the members whose
-	// join was confirmed, and elsewhere are the members that are not in the group's first record.
+	// join was confirmed. elsewhere are the members that are not in the group's first record.
 	members      map[string]transfer.Phase
 	acknowledged map[string]bool
 	elsewhere    []string
@@ -102,7 +102,8 @@ func (w *simulation) take(effects []Effect) {
 	}
 }
 
-// joined acknowledges a member. It embeds Persist only to be an Effect.
+// joined is a test-only effect that confirms a member's join. It embeds Persist only to implement
+// Effect.
 type joined struct {
 	Persist
 	id string

@@ -6,9 +6,9 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// RetrySpec returns the spec of a group that retries the failed members of an ended group. Pass the
-// spec to New, with the same members to adopt. Its id is derived from the parent's, so that a
-// second retry finds the same group.
+// RetrySpec returns the spec of a group that retries the failed members of the ended group parent.
+// Pass the spec to New, with failed as the members to adopt. The new group's id is derived from the
+// parent's, so that a repeated retry finds the same group.
 //
 // A deadline that has passed is removed. A quorum is reduced by the number of completed members,
 // but stays between one and the number of members. The retry is refused with state.conflict if the

@@ -61,8 +61,8 @@ var serverAlgorithms = append([]algorithm{
 	{"crc32", crc32.Size, func() hash.Hash { return crc32.NewIEEE() }},
 }, algorithms...)
 
-// ServerChecksum returns the server digest that is cheapest to compare; sums is keyed by algorithm.
-// Invalid digests are ignored.
+// ServerChecksum chooses, among the digests that a server sent, the digest that is cheapest to
+// verify. The map sums is keyed by algorithm. Invalid digests are ignored.
 func ServerChecksum(sums map[string][]byte) Checksum {
 	for _, a := range serverAlgorithms {
 		if sum := sums[a.name]; len(sum) == a.size {

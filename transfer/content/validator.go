@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Validator identifies one generation of content. Two responses belong together only if their
-// validators match (RFC 9110, section 8.8).
+// Validator identifies one version of content. The bytes of two responses may be combined only if
+// their validators match (RFC 9110, section 8.8).
 type Validator struct {
 	// ETag is the entity tag as sent, quotes and W/ included, or "".
 	ETag string
@@ -46,9 +46,9 @@ func (v Validator) Comparable(w Validator) bool {
 }
 
 // Same reports whether responses with these validators may have the same version of the content.
-// Equal strong tags prove that they do, and different tags that they do not; otherwise the dates
-// must also agree. A value that is absent on one side is no contradiction. [Validator.Strong]
-// decides whether responses may be joined at all.
+// Equal strong entity tags prove that they do, and different tags prove that they do not. In all
+// other cases the dates must also agree. A value that only one validator has is not a difference.
+// [Validator.Strong] decides whether responses may be combined at all.
 func (v Validator) Same(w Validator) bool {
 	if v.OtherResource(w) || v.Encoding != w.Encoding && !v.Empty() && !w.Empty() {
 		return false
@@ -74,8 +74,10 @@ func (v Validator) OtherResource(w Validator) bool {
 
 // Change compares the validators of two responses. It returns "" for the same version,
 // source.changed for a different version, and source.other_copy if only the entity tags, encodings
-// or resources differ. Servers behind one name may tag the same content differently or redirect to
-// changing mirrors, and some generate a new tag for every response.
+// or resources differ.
+//
+// The last case need not mean new content. Servers that share a host name may tag the same content
+// differently, or redirect to changing mirrors. Some servers generate a new tag for every response.
 func (v Validator) Change(w Validator) errcode.Code {
 	sameDates := v.LastModified == "" || w.LastModified == "" || sameDate(v.LastModified, w.LastModified)
 	switch {

@@ -1,8 +1,8 @@
 // Package current decides whether a destination holds the content that its source has now.
 //
 // A destination is current if the version at the source equals the version that was fetched, and
-// the destination still holds what was stored. The order of dates does not matter: a new version
-// may have an earlier date. Where nothing proves equality, the content is downloaded again.
+// the destination has not changed since. Dates are compared only for equality, because a new
+// version may have an earlier date. If equality cannot be proven, the content is downloaded again.
 package current
 
 import (
@@ -49,8 +49,8 @@ type Destination struct {
 // Remembered describes the last download to a destination. Its Size is the number of bytes stored.
 type Remembered struct {
 	Version
-	// Stored is the ETag of the destination after the download. Records without Stored have only
-	// Token and Finished, the time at which the download ended.
+	// Stored is the ETag of the destination after the download. If a record has no Stored, only
+	// Token and Finished identify the result. Finished is the time at which the download ended.
 	Stored, Token string
 	Finished      time.Time
 	// Checksums are the known digests of the content.
@@ -64,7 +64,8 @@ type Policy struct {
 	// Adopt accepts a destination without a remembered download if it has the size of the source
 	// and is not older than the source.
 	Adopt bool
-	// TrustHidden assumes that a hidden destination holds the remembered download.
+	// TrustHidden assumes that a destination that cannot be read (see [Destination.Hidden]) still
+	// holds the remembered download.
 	TrustHidden bool
 	// Checksums are the declared digests, which the destination must have.
 	Checksums []content.Checksum
@@ -83,8 +84,9 @@ const (
 	Unchanged
 	// NeedsSource: the verdict depends on the source, which was not given.
 	NeedsSource
-	// NeedsChecksums: the verdict depends on digests of the destination that were not given: its
-	// CRC-64 and those in the algorithms of [Policy.Checksums].
+	// NeedsChecksums means that the verdict depends on digests of the destination that were not
+	// given. The caller must supply the CRC-64 and a digest for each algorithm in
+	// [Policy.Checksums].
 	NeedsChecksums
 )
 
@@ -162,12 +164,13 @@ func hasDate(v content.Validator) bool {
 	return v.Strong()
 }
 
-// tagResolution is how long after a change a different version may get the same entity tag, if tags
-// have a resolution of seconds.
+// tagResolution is how long after a change another change may still produce the same entity tag, on
+// servers that build tags from a time in seconds.
 const tagResolution = 2 * time.Second
 
-// hasTag reports whether the entity tag identifies a single version. Weak tags (Apache) and tags
-// built from date and size (nginx) do not if the content had only just been modified.
+// hasTag reports whether the entity tag identifies a single version. If the content was fetched
+// just after it was modified, that is not true of weak tags (Apache) or of tags built from date and
+// size (nginx).
 func hasTag(v content.Validator) bool {
 	modified := v.Modified()
 	if v.ETag == "" || modified.IsZero() || v.Date.Sub(modified).Abs() >= tagResolution {

@@ -23,8 +23,8 @@ type Info struct {
 // Codes returns all codes, in the order of their groups.
 func Codes() []Info { return slices.Clone(codeTable[:]) }
 
-// Info returns the description of a code. For an unknown code, which may come from a newer version,
-// it returns the description of internal.error with the unknown code's name.
+// Info returns the description of a code. An unknown code may come from a newer version; it gets
+// the description of internal.error, but keeps its own name.
 func (c Code) Info() Info {
 	if i := slices.IndexFunc(codeTable[:], func(r Info) bool { return r.Code == c }); i >= 0 {
 		return codeTable[i]
@@ -34,10 +34,10 @@ func (c Code) Info() Info {
 	return info
 }
 
-// AdviceFor returns the advice to print below a message with this code, or "". Advice that fits
-// only one case belongs in the message, after a semicolon, and takes precedence. An invalid request
-// needs no advice, because its message states the rule. A refusal by a server has no advice,
-// because its causes vary too much.
+// AdviceFor returns the advice to print below a message with this code, or "" if there is none. If
+// the message has its own advice after a semicolon, that advice takes precedence; advice that fits
+// only one case belongs there. An invalid request needs no advice, because its message states the
+// rule. A refusal by a server has no advice, because its causes vary too much.
 func (c Code) AdviceFor(message string) string {
 	if info := c.Info(); info.Exit != exitUsage && c != Status && !HasAdvice(message) {
 		return info.Advice

@@ -12,8 +12,8 @@ const (
 )
 
 // codeTable defines the meaning of every code. Its rows are in the order in which the codes are
-// declared, and it is never modified. Failures that occur only in a running transfer have the HTTP
-// statuses of a gateway.
+// declared, and it is never modified. Failures that occur only in a running transfer are mapped to
+// the HTTP statuses that a gateway would return.
 var codeTable = [...]Info{
 	{URLEmpty, Refused, "BAD_REQUEST", exitUsage, 400, "Pass a URL."},
 	{URLScheme, Refused, "BAD_REQUEST", exitUsage, 400, "Start the URL with one of the schemes that the message lists."},

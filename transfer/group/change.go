@@ -52,8 +52,9 @@ func normalizeLimit(s *Spec) *errcode.Error {
 	return nil
 }
 
-// ApplyChange applies a user's change. It fails as Normalize and ApplyMove do, and then changes
-// nothing. m must have all members of the group; it may be nil if c moves none.
+// ApplyChange applies a user's change to a group. It returns the same errors as Normalize and
+// ApplyMove, and changes nothing if it fails. m must contain all members of the group, but may be
+// nil if c does not move a member.
 func ApplyChange(s State, m *Members, c Change, now time.Time) (State, *errcode.Error) {
 	changed := s
 	if c.Behavior != nil {

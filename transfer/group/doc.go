@@ -4,14 +4,15 @@
 // # Order
 //
 // Members run in the order of their rank, which is the time of creation plus an offset for the
-// priority ([request.Rank]). A move records a place that puts the rank between the ranks of the new
-// neighbors. A later member of higher priority may still run before a moved member.
+// priority ([request.Rank]). Moving a member records a place for it: a time that replaces its
+// creation time, chosen so that its rank is between the ranks of its new neighbors. A later member
+// of higher priority may still run before a moved member.
 //
 // # Turns
 //
-// A member runs only while it has a turn. There are never more turns than the group's limit; a
+// A turn is a member's permission to run. There are never more turns than the group's limit; a
 // revoked turn counts until the member confirms its release. A member keeps its turn until it ends,
 // is paused or waits for a retry. It loses its turn to a member that is moved to the front, but not
-// to a member of higher priority. With strict order, a paused or waiting member keeps its place,
+// to a member of higher priority. With strict order, a paused or waiting member keeps its position,
 // and the members behind it wait.
 package group

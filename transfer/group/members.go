@@ -33,7 +33,8 @@ type Member struct {
 	Status   Status
 	// NotBefore is when a delayed member can run.
 	NotBefore time.Time
-	// Turn means that the member has a turn, or has not yet confirmed its release.
+	// Turn means that the member has a turn, or that its turn was revoked and it has not confirmed
+	// the release yet.
 	Turn bool
 }
 
@@ -48,10 +49,11 @@ type entry struct {
 // Members is the set of a group's unfinished members. It is not safe for concurrent use.
 type Members struct {
 	byID map[string]*entry
-	// order has the members by rank, except for unranked members, which sort adds.
+	// order lists the members by rank. Members that have no rank yet are missing until the method
+	// sort adds them.
 	order    []*entry
 	unranked map[string]*entry
-	// turns has the members with a turn, delayed those with the status Delayed.
+	// turns holds the members that have a turn. delayed holds the members with the status Delayed.
 	turns, delayed map[string]*entry
 	// sorted: the ranks in order are up to date.
 	sorted bool

@@ -17,10 +17,10 @@ const maxPlaces = 50_000
 // moved between them.
 const frontGap = int64(time.Second)
 
-// ApplyMove moves a member. m must have all members of the group, because the places of all other
-// transfers are dropped as ended. It fails with transfer.not_found if the member is not in the
-// group. It fails with members.invalid if Other is not in the group or is the member itself, or if
-// too many members were moved.
+// ApplyMove moves a member. m must contain all members of the group: any transfer that is not in m
+// is assumed to have ended, and its recorded place is dropped. ApplyMove fails with
+// transfer.not_found if the member is not in the group. It fails with members.invalid if Other is
+// not in the group or is the member itself, or if too many members were moved.
 func ApplyMove(s State, m *Members, mv Move, now time.Time) (State, *errcode.Error) {
 	moved, member := m.byID[mv.ID]
 	if !member {
@@ -54,7 +54,7 @@ func rearrange(m *Members, moved *entry, mv Move) (order []*entry, from, to int,
 	at := slices.Index(m.order, moved)
 	if mv.Where == PlayFromHere {
 		order = slices.Concat(m.order[at:], m.order[:at])
-		// The shorter part moves, so that fewer places are recorded.
+		// Give new places to the shorter of the two parts, so that fewer places are recorded.
 		if tail := len(order) - at; tail < at {
 			return order, 0, tail, nil
 		}

@@ -48,8 +48,8 @@ type planner struct {
 	grant []string
 }
 
-// keep lets members keep their turns; if the limit was lowered, only the first members do. Members
-// with losesTurn compete for a turn again.
+// keep lets the members that hold turns keep them. If the limit was lowered, only the first of
+// these members keep their turns. Members with losesTurn must compete for a turn again.
 func (p *planner) keep(holders []*entry) {
 	for _, e := range holders {
 		if p.free > 0 && !e.losesTurn && (p.runnable(e) || p.holdsPlace(e)) {

@@ -204,8 +204,8 @@ func (q *randomGroup) checkLoaded() {
 	}
 }
 
-// There are never more turns than the limit, no turn is left unused, no member is skipped, and
-// moves have the right result.
+// TestRandomEvents checks that there are never more turns than the limit, that no turn is left
+// unused, that no member is skipped, and that moves produce the right order.
 func TestRandomEvents(t *testing.T) {
 	for range 20 {
 		rapid.Check(t, func(t *rapid.T) {

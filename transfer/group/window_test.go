@@ -8,7 +8,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// TestWindow gives members turns at night only.
+// TestWindow checks that members get turns only at night if the group's schedule says so.
 func TestWindow(t *testing.T) {
 	spec, err := Normalize(Spec{Name: "nightly", Timetable: "22:00,off 06:00,0"})
 	if err != nil {

@@ -21,7 +21,8 @@ type Budget struct {
 	// FirstDay is the day of the month on which a monthly period begins. In a month without that
 	// day, the period begins on the last day.
 	FirstDay int
-	// Reserve is the percentage that only transfers with the cost policy ALWAYS may use.
+	// Reserve is the percentage of the budget that only transfers with the cost policy ALWAYS may
+	// use.
 	Reserve int
 }
 

@@ -16,8 +16,8 @@ type Class string
 const (
 	// Free links have no restrictions.
 	Free Class = "free"
-	// Metered links refuse transfers with the cost policy UNRESTRICTED_ONLY, and delay other
-	// transfers while usage is ahead of the budget.
+	// Metered links refuse transfers with the cost policy UNRESTRICTED_ONLY. They delay other
+	// transfers while the budget is being used up faster than its period passes.
 	Metered Class = "metered"
 	// Expensive links are for transfers with the cost policy ALWAYS.
 	Expensive Class = "expensive"
@@ -41,7 +41,8 @@ type Link struct {
 	Hosts []string
 }
 
-// RatesAt returns the current rates. An opened link ignores its timetable.
+// RatesAt returns the link's rates at now. If opened is true, a user has opened the link (see
+// [Opening]), and its schedule is ignored.
 func (l *Link) RatesAt(now time.Time, opened bool) Rates {
 	if opened {
 		return l.Rates
@@ -69,8 +70,9 @@ type Decision struct {
 	Message string
 }
 
-// A transfer pauses when the used part of the budget exceeds the elapsed part of the period by
-// pauseAhead, and resumes when the difference has fallen to resumeAhead.
+// These thresholds compare the used fraction of the budget with the elapsed fraction of the period.
+// A transfer pauses when usage is ahead by pauseAhead, and resumes when that lead has fallen to
+// resumeAhead.
 const (
 	pauseAhead  = 0.10
 	resumeAhead = 0.09

@@ -47,9 +47,9 @@ func scheduleOf(spec *request.Spec) Timetable {
 	return table
 }
 
-// OwnRate returns the rate limit of a transfer at now, in bytes per second; 0 means no limit. While
-// the schedule stops the transfer, the previous limit applies to the bytes in flight; see
-// [DecideOwn].
+// OwnRate returns the rate limit of a transfer at now, in bytes per second; 0 means no limit. At
+// times when the schedule stops the transfer (see [DecideOwn]), OwnRate returns the previous limit,
+// which applies to the bytes still in flight.
 func OwnRate(spec *request.Spec, now time.Time) int64 {
 	if spec.RateSchedule == "" {
 		return spec.RateLimit

@@ -41,10 +41,13 @@ type weeklyChange struct {
 // maxChanges is the limit for a timetable: one change per hour of the week.
 const maxChanges = 7 * 24
 
-// ParseTimetable parses the format of rclone's --bwlimit: one rate, such as "10M", "1M:10M"
-// (up:down) or "off"; or changes, such as "08:00,512K 19:00,10M 23:00,off" or "Mon-08:00,1M
-// Sat-00:00,off". Days may be a range, "Mon-Fri-08:00,1M"; a change without a day applies every
-// day. In a change, 0 stops all transfers.
+// ParseTimetable parses a schedule in the format of rclone's --bwlimit. The text is either a single
+// rate or a list of changes.
+//
+// A single rate is written "10M", "1M:10M" (up:down) or "off". Changes are written "08:00,512K
+// 19:00,10M 23:00,off" or "Mon-08:00,1M Sat-00:00,off". The days of a change may be a range, as in
+// "Mon-Fri-08:00,1M"; a change without a day applies every day. In a change, the rate 0 stops all
+// transfers.
 func ParseTimetable(text string) (Timetable, error) {
 	words := strings.Fields(text)
 	if _, _, err := parseTime(text); err == nil {

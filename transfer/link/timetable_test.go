@@ -95,7 +95,7 @@ func TestTimetableOpens(t *testing.T) {
 	}
 }
 
-// TestInstant follows clocks that change at midnight.
+// TestInstant checks time zones whose clocks change at midnight.
 func TestInstant(t *testing.T) {
 	for _, tt := range []struct {
 		place      string

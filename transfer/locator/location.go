@@ -124,8 +124,8 @@ func NormalizeSource(raw, field string) (string, *errcode.Error) {
 	return place.String(), err
 }
 
-// KeepsCredentials reports whether the credentials for the URL from may be sent to the URL to. Both
-// must have the same origin, except that to may add TLS.
+// KeepsCredentials reports whether the credentials for one URL (from) may be sent to another URL
+// (to). Both must have the same origin, except that the second URL may add TLS.
 func KeepsCredentials(from, to string) bool {
 	a, errA := Parse(from, "")
 	b, errB := Parse(to, "")

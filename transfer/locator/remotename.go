@@ -93,15 +93,15 @@ func shorten(name string) string {
 	return chars.Cut(name, maxName-len(tail[dot:])) + tail[dot:]
 }
 
-// programs are the extensions of server programs, which generate a file rather than name it.
-// generic are names that do not identify a file.
+// programs lists the extensions of server-side programs, whose names are not those of the files
+// that they generate. generic lists names that do not identify a file.
 var (
 	programs = []string{"php", "php3", "php5", "asp", "aspx", "ashx", "jsp", "cgi", "pl", "py", "do", "action", "dll", "cfm", "axd"}
 	generic  = []string{"download", "downloads", "get", "getfile", "get-file", "file", "files", "dl", "fetch", "export", "attachment", "content", "raw", "view", "open", "uc"}
 )
 
-// Nameless reports whether a URL does not name its file: it ends with a slash, a program
-// or a word like "download".
+// Nameless reports whether a URL does not name its file. Such a URL ends in a slash, in the name of
+// a server-side program, or in a generic word like "download".
 func Nameless(rawURL string) bool {
 	name := strings.ToLower(RemoteName(rawURL))
 	stem, extension, found := strings.Cut(name, ".")

@@ -25,8 +25,8 @@ const hubPrefix = "hf://"
 // repoTypes are the types of repositories, the default first.
 var repoTypes = []string{"models", "datasets", "spaces"}
 
-// repoPattern matches ORG/NAME[@REVISION][/PATH]. Only the refs of pull requests and conversions
-// may contain unescaped slashes.
+// repoPattern matches ORG/NAME[@REVISION][/PATH]. A revision may contain unescaped slashes only if
+// it has the form refs/pr/N or refs/convert/NAME.
 var repoPattern = regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)(?:@(refs/pr/\d+|refs/convert/[\w.-]+|[^/]+))?(?:/(.*))?$`)
 
 // ParseRepoPath parses an hf:// URL. Errors name the field and never repeat the URL.

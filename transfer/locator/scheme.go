@@ -20,18 +20,20 @@ var schemes = []Scheme{
 	{Name: "hf", Kind: FileServer, Port: 443, Over: "https", TLS: true, Proxy: HTTPSProxy, Hub: true, Lists: true, Format: 4},
 }
 
-// aliases are other spellings of schemes. An alias without a port means the PlainPort.
+// aliases maps alternative spellings to scheme names. If a URL with an alias has no port, the
+// scheme's PlainPort is used.
 var aliases = map[string]string{"ftpes": "ftps"}
 
-// Scheme describes how the URLs of a scheme are parsed and what their places can do. The zero
-// Scheme represents an unknown scheme and has no capabilities.
+// Scheme describes how the URLs of a scheme are parsed, and the capabilities of the places (files,
+// objects and folders) that they name. The zero Scheme represents an unknown scheme and has no
+// capabilities.
 type Scheme struct {
 	// Name is in lower case, without "://".
 	Name string
 	Kind Kind
 
-	// Port is the default port. PlainPort is where a connection may begin without TLS and switch to
-	// it; 0 if there is no such port.
+	// Port is the default port. PlainPort is the port on which a connection starts without TLS and
+	// then switches to TLS, or 0 if there is no such port.
 	Port, PlainPort int
 	// Over is "http" or "https" if the server is reached with HTTP requests, so that headers, cookies,
 	// redirects and status codes apply.
@@ -46,9 +48,9 @@ type Scheme struct {
 	Hub bool
 	// Proxy is the proxy setting that applies unless a proxy is set for all schemes.
 	Proxy Proxy
-	// Connections is the automatic limit for connections to one file; 0 means no such limit. It is
-	// set where connections are expensive. An SSH login is slow, and FTP servers allow few
-	// connections per client and lose data in flight when a range ends early.
+	// Connections is the default limit on the connections to one file; 0 means no such limit. It is
+	// set for schemes whose connections are expensive. An SSH login is slow. FTP servers allow few
+	// connections per client, and lose the data in flight when a range ends early.
 	Connections int
 
 	Writes WriteMode
@@ -57,7 +59,8 @@ type Scheme struct {
 	// Lists and Removes mean that folders can be listed, and files removed.
 	Lists, Removes bool
 
-	// Format is the oldest record format whose readers know the scheme; 0 if all do.
+	// Format is the oldest record format version whose readers support the scheme, or 0 if all
+	// versions support it.
 	Format uint32
 
 	// typeCode means that a path may end in ";type=i" (RFC 1738).
@@ -138,8 +141,8 @@ func (s Scheme) IsLocal() bool { return s.Kind == Local }
 // HasBuckets reports whether places are objects, which have headers and no real folders.
 func (s Scheme) HasBuckets() bool { return s.Kind == Bucket }
 
-// IsStore reports whether places are reached through a store of the node, to which the login and the
-// network options of a transfer do not apply.
+// IsStore reports whether the scheme's URLs name files or objects that the node accesses through
+// one of its stores. The login and the network options of a transfer do not apply to them.
 func (s Scheme) IsStore() bool { return s.Kind == Local || s.Kind == Bucket }
 
 // HasHost reports whether URLs name a server, to which a login, network options and the egress rules
@@ -154,8 +157,8 @@ func (s Scheme) IsRemote() bool { return s.Known() && !s.IsLocal() }
 // page.
 func (s Scheme) TakesHTTPOptions() bool { return s.Kind == Web }
 
-// ServesFiles reports whether places are files on a server. A URL is then only a name, and godwit
-// decides whether an existing file is replaced.
+// ServesFiles reports whether the scheme's URLs name files on a file server. Such a URL is only a
+// file name, and godwit, not the server, decides whether an existing file is replaced.
 func (s Scheme) ServesFiles() bool { return s.Kind == FileServer }
 
 // OverHTTP reports whether servers are reached with HTTP requests.
@@ -172,7 +175,8 @@ func (s Scheme) IsRedirectTarget() bool { return s.Kind == Web || s.ReadsUncheck
 // UsesOwnIdentity reports whether access depends on the AWS or SSH identity of the process.
 func (s Scheme) UsesOwnIdentity() bool { return s.Kind == Bucket || s.SSH }
 
-// Where returns a function that reports whether the scheme of a URL has a capability.
+// Where converts has, a test for a capability of a scheme, into a function that applies the test to
+// the scheme of a URL.
 func Where(has func(Scheme) bool) func(url string) bool {
 	return func(url string) bool { return has(SchemeOf(url)) }
 }

@@ -44,8 +44,8 @@ func NameInStore(url string) string {
 	return name
 }
 
-// escapeLocal escapes only the percent signs that would be mistaken for escapes. The URL of nearly
-// every file is therefore its path, and decoding the URL always returns the path.
+// escapeLocal escapes only the percent signs that would be mistaken for escapes. Nearly every path
+// therefore appears unchanged in its URL, and decoding the URL always returns the path.
 func escapeLocal(path string) string {
 	if !strings.Contains(path, "%") {
 		return path
@@ -160,8 +160,9 @@ func validBucket(b string) bool {
 	return err != nil
 }
 
-// KeyUnder reports whether a key is under a prefix, or could be in a store or proxy that decodes
-// escapes, treats backslashes as slashes, cleans paths or ignores case.
+// KeyUnder reports whether a key is under a prefix. It also returns true if a store or proxy could
+// treat the key as being under the prefix, by decoding escapes, treating backslashes as slashes,
+// cleaning paths or ignoring case.
 func KeyUnder(key, prefix string) bool {
 	prefix = strings.ToLower(strings.Trim(prefix, "/"))
 	if prefix == "" {

@@ -8,8 +8,8 @@ import (
 )
 
 // NormalizeTarget returns the canonical URL of a file or folder on a server that receives content.
-// It refuses a fragment, which may be the rest of the name: dropping it would replace a different
-// file.
+// It refuses a URL with a fragment, because the "#" may be part of the file name. Dropping the
+// fragment would then overwrite a different file.
 func NormalizeTarget(raw, field string) (string, *errcode.Error) {
 	streams := func(s Scheme) bool { return s.Writes == AsStream }
 	switch scheme := SchemeOf(raw); {
@@ -36,7 +36,8 @@ func NormalizeWebTarget(raw, field string) (string, *errcode.Error) {
 // restOfName matches an apparent query that is really the end of a file name.
 var restOfName = regexp.MustCompile(`^[^=&/:]*\.[A-Za-z][A-Za-z0-9]{0,4}$`)
 
-// CheckTarget refuses a URL in which the name of a target would be cut short.
+// CheckTarget refuses a destination URL in which part of the file name would be taken for a query
+// or a fragment.
 func CheckTarget(url, field string) *errcode.Error {
 	url, _, fragment := strings.Cut(url, "#")
 	_, query, _ := strings.Cut(url, "?")

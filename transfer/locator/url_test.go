@@ -189,7 +189,7 @@ func FuzzRedactURL(f *testing.F) {
 	f.Add("http", "a@b", "CANARY/", "h:80", "")
 	f.Add("s3", "", "CANARY?", "[::1]", "?x")
 	f.Fuzz(func(t *testing.T, scheme, user, password, host, rest string) {
-		// The canary can only come from the password.
+		// If the canary appears in the output, it can only have come from the password.
 		const canary = "CANARY"
 		if strings.Contains(scheme+user+host+rest, canary) || !chars.Only(host, ".") || scheme == "file" || scheme != "http" && scheme != "https" {
 			return

@@ -34,8 +34,8 @@ const (
 var (
 	// alphanumeric matches the parts of a segment between punctuation.
 	alphanumeric = regexp.MustCompile(`[\pL\pN]+`)
-	// readablePart matches words in lower case or camel case with a small number after them, and
-	// small numbers.
+	// readablePart matches either a small number, or words in lower case or camel case that may be
+	// followed by a small number.
 	readablePart = regexp.MustCompile(`^(?:\p{Lu}?\p{Ll}{2,}(?:\p{Lu}\p{Ll}{2,})*\d{0,2}|\d{1,4})$`)
 	// unpronounceable matches more consonants in a row than words have.
 	unpronounceable = regexp.MustCompile(`(?i)[b-df-hj-np-tv-xz]{6}`)

@@ -47,7 +47,8 @@ func TestRandomTokensLookSecret(t *testing.T) {
 	}
 }
 
-// URLs are masked again on their way from one node to another.
+// Masking must also work on a URL that is already masked, because URLs are masked again when they
+// pass from one node to another.
 func FuzzRedactWebhook(f *testing.F) {
 	for _, seed := range []string{"https://h/a/q7Rw2KxVn4Zt?x", "https://h", "no URL", "file:///x", "https://u:p/w@h/%zz"} {
 		f.Add(seed)

@@ -19,8 +19,9 @@ const Default = "default"
 // maxName is the longest name in bytes.
 const maxName = 63
 
-// A qualified id is marker, namespace, separator and plain id. No valid plain id begins with the
-// marker, no namespace contains the separator, and store keys may contain both.
+// A qualified id is the concatenation of the marker, the namespace, the separator and the plain id.
+// No valid plain id begins with the marker, and no namespace contains the separator. Both
+// characters are allowed in store keys.
 const (
 	marker    = "_"
 	separator = "."

@@ -8,10 +8,10 @@ import (
 	"godwit/transfer/content"
 )
 
-// Dispatcher assigns parts to connections. A connection gets a run of consecutive parts, so that
-// one request fetches them all. It gets the longest free run or, if there is none, half of the
-// longest remaining run of another connection. A slow connection therefore delays nothing, and
-// requests stay few and long.
+// Dispatcher assigns parts to workers, one worker for each connection. A worker gets a run of
+// consecutive parts, so that one request fetches them all. It gets the longest free run or, if
+// there is none, half of the longest remaining run of another worker. A slow connection therefore
+// delays nothing, and requests stay few and long.
 //
 // Every part belongs to at most one worker at a time, and is not assigned again after Advance has
 // finished it. Workers are identified by any distinct numbers. A Dispatcher is not safe for
@@ -56,9 +56,9 @@ func NewDispatcher(plan Plan, ledger *Ledger, inOrder bool) *Dispatcher {
 	return d
 }
 
-// Next assigns the run of parts from first to last to a worker that has no run. The function least
-// returns the minimum number of parts that are worth taking from another worker. Next returns false
-// if nothing is left, although Release may later free a part in progress.
+// Next assigns a run of parts to a worker that has no run, and returns the run's first and last
+// part. The function least returns the minimum number of parts that are worth taking from a given
+// other worker. Next returns false if there is nothing to assign now; Release may free parts later.
 func (d *Dispatcher) Next(worker int, least func(other int) int) (first, last int, ok bool) {
 	if _, busy := d.taken[worker]; busy {
 		return 0, 0, false
@@ -110,9 +110,9 @@ func (d *Dispatcher) TakeFrom(worker, part int) bool {
 	return false
 }
 
-// Missing returns the part between first and last at which an additional worker helps most: the
-// first free part, or else the middle of a worker's remaining parts in that range. It returns false
-// if there is none.
+// Missing returns the part between first and last at which an additional worker should start. That
+// is the first free part or, if none is free, the middle of another worker's remaining parts in
+// that range. It returns false if there is no such part.
 func (d *Dispatcher) Missing(first, last int) (part int, ok bool) {
 	for _, r := range d.free {
 		if part := max(r.first, first); part <= min(r.last, last) {

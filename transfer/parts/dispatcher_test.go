@@ -10,7 +10,8 @@ import (
 	"godwit/transfer/content"
 )
 
-// anyShare makes any part worth taking from another worker.
+// anyShare is a least function for Dispatcher.Next that makes even a single part worth taking from
+// another worker.
 func anyShare(int) int { return 1 }
 
 // connections is a model of workers that fetch what a Dispatcher gives them.
@@ -162,7 +163,7 @@ func TestDispatcherTakesTheLargestGapThenHalves(t *testing.T) {
 	expectRun(t, d, 2, 1, 3)
 	// Worker 1 is at part 6 and has 14 more; half of them are reassigned.
 	expectRun(t, d, 3, 14, 20)
-	// Now workers 1 and 3 have 7 and 6 more; the first gives up 4.
+	// Workers 1 and 3 have 7 and 6 parts left, so worker 1 gives up 4.
 	expectRun(t, d, 4, 10, 13)
 	if next, ok := d.Advance(1, 6); !ok || next != 7 {
 		t.Fatalf("worker 1 goes on with %d (%v)", next, ok)

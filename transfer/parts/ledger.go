@@ -19,8 +19,8 @@ type Range struct{ Offset, Length int64 }
 type Ledger struct {
 	// parts are sorted by number, each number once.
 	parts []Part
-	// begun holds the beginnings of incomplete parts, sorted by number. There is about one for each
-	// connection, and they are never changed in place.
+	// begun holds the stored beginnings of incomplete parts, sorted by number. It has about one
+	// element for each connection. Elements are never changed in place.
 	begun []Part
 	// bytes is the total size of parts and begun.
 	bytes int64
@@ -118,8 +118,8 @@ func (l *Ledger) Complete(p Plan) bool {
 	return true
 }
 
-// FirstMissing returns the lowest number that is not stored; false if all parts are stored. A plan
-// of unknown size always has one.
+// FirstMissing returns the number of the first part that is not stored, or false if all parts are
+// stored. If the size is unknown, a part is always missing.
 func (l *Ledger) FirstMissing(p Plan) (n int, ok bool) {
 	n = l.prefix() + 1
 	return n, p.Size == content.UnknownSize || n <= p.Count()

@@ -10,8 +10,8 @@ const maxStart = time.Second
 // trips, so Pace estimates when it is worth taking over the remaining parts of an existing
 // connection. The zero value is ready to use.
 type Pace struct {
-	// first is how long the latest new connection took for its first part, including the request.
-	// later is an average over later parts.
+	// first is how long the most recent new connection took to fetch its first part, including the
+	// request. later is the average time for subsequent parts.
 	first, later time.Duration
 }
 

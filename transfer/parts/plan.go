@@ -9,16 +9,16 @@ import (
 const (
 	mebibyte = 1 << 20
 	// minUnknownPart is the minimum size of the first part for content of unknown size, in a store
-	// that has a minimum part size. Ten thousand parts that start smaller would not reach the
-	// largest object size.
+	// that has a minimum part size. With a smaller first part, ten thousand growing parts would not
+	// add up to the largest object size.
 	minUnknownPart = 6 * mebibyte
 	// maxGrownPart is the size up to which parts grow: the largest part of S3.
 	maxGrownPart = 5 << 30
 	// maxPlannedPart bounds every part, so that no offset overflows.
 	maxPlannedPart = 1 << 40
-	// fineParts is the content size, in preferred parts, from which the end of a download no longer
-	// matters. Smaller content is cut into parts of half the preferred size, so that connections
-	// finish closer together.
+	// fineParts is a threshold for the content size, as a number of parts of the preferred size.
+	// Smaller content is cut into parts of half the preferred size, so that connections finish
+	// closer together. For larger content, the time lost at the end of the download is negligible.
 	fineParts = 256
 	// growAfter is how many parts of one size come before the next doubling.
 	growAfter = 1000
@@ -98,9 +98,10 @@ func leastPart(size int64, maxParts int) int64 {
 	return (size-1)/int64(maxParts) + 1
 }
 
-// isFine reports whether parts of half the preferred size work better. They do not in a store with
-// a minimum part size, where each part costs a request. They also do not if they would be under a
-// mebibyte, which costs more than it gains, or if the content fits in one part.
+// isFine reports whether content should be cut into parts of half the preferred size; see
+// fineParts. It returns false for a store with a minimum part size, where each part costs a
+// request. It also returns false if the content fits in one part, or if the parts would be under a
+// mebibyte, which costs more than it gains.
 func isFine(size int64, l Limits) bool {
 	return l.MinPart <= 1 && l.PreferredPart >= 2*mebibyte &&
 		size > l.PreferredPart && size/fineParts < l.PreferredPart
@@ -185,7 +186,8 @@ func (p Plan) steps(n, size int64) int64 {
 	return n * size
 }
 
-// bandSize returns the part size in the given band of a thousand parts.
+// bandSize returns the part size in the given band. A band is a thousand consecutive parts of the
+// same size.
 func (p Plan) bandSize(band int) int64 {
 	size := p.PartSize
 	for ; band > 0 && size<<1 <= maxGrownPart; band-- {

@@ -2,7 +2,8 @@ package parts
 
 import "time"
 
-// Parameters of a Tuner.
+// Parameters of a Tuner. A step is an increase in the number of connections, which the Tuner keeps
+// or undoes depending on the resulting rate.
 const (
 	// tunerWindow is the minimum time over which a rate is measured. It is below the sample
 	// interval of 50 ms, so that slightly early samples also count.
@@ -10,24 +11,25 @@ const (
 	// tunerGain is the fraction of the ideal growth that a step must achieve to be kept. With 0.35,
 	// doubling the connections must give at least 1.35 times the rate.
 	tunerGain = 0.35
-	// tunerClear is the growth at which a step is accepted immediately, before the connections have
-	// reached their full speed.
+	// tunerClear is the fraction of the ideal growth at which a step is kept immediately, without
+	// waiting for the connections to reach their full speed.
 	tunerClear = 0.70
 	// tunerRise is the factor by which a rate must exceed the best rate of this step to count as
 	// still rising.
 	tunerRise = 1.05
-	// tunerTrial is how long a step may show no rise before it is undone. It doubles with each
-	// failed step, for distant origins whose connections start slowly.
+	// tunerTrial is how long the rate may stay flat after a step before the step is undone. The
+	// time doubles with each failed step, because connections to distant origins start slowly.
 	tunerTrial        = 400 * time.Millisecond
 	tunerPatienceMost = 4 * time.Second
 	// tunerHold is the delay between a failed step and the next step. It doubles each time.
 	tunerHold     = time.Second
 	tunerHoldMost = 2 * time.Minute
 	// tunerSlow is the rate in bytes per second below which a connection is far slower than a
-	// machine can receive. Such an origin probably caps each connection or is far away, so the
-	// first steps multiply the connections by tunerLeap. Doubling would take up much of a transfer
-	// that is short at full speed, and opening all connections together would exceed the limits of
-	// many mirrors.
+	// machine can receive. The origin then probably caps each connection or is far away, so the
+	// first steps multiply the number of connections by tunerLeap.
+	//
+	// Merely doubling the connections would waste much of a transfer that is short at full speed.
+	// Opening all connections at the start would exceed the limits of many mirrors.
 	tunerSlow = 64e6
 	tunerLeap = 4
 	// tunerComplaintHold is the delay until the next step after an origin has refused a connection.
@@ -44,23 +46,23 @@ type Tuner struct {
 	// elapsed and bytes are the time and the bytes of the current window.
 	elapsed time.Duration
 	bytes   int64
-	// age and brought are the time and the bytes since the target last changed. Origins that send
-	// in bursts are measured over this whole period.
+	// age is the time since the target last changed, and brought is the number of bytes received in
+	// that time. For origins that send in bursts, the rate is measured over this whole period.
 	age     time.Duration
 	brought int64
 	// settled means that the first window after a change of target has passed. The rate of that
 	// window is unreliable.
 	settled bool
 
-	// from and base are the number of connections and the rate before the step on trial. from is 0
-	// if no step is on trial.
+	// from is the number of connections before the step that is being evaluated, and base is the
+	// rate before that step. from is 0 if no step is being evaluated.
 	from int
 	base float64
 	// best is the highest rate of the step, and rose is when best last increased.
 	best float64
 	rose time.Duration
-	// trial and hold are the times for the next failed step; until is when the next step may
-	// start.
+	// trial is how long the rate may stay flat before a step is undone, and hold is the delay after
+	// the next failed step. until is the earliest time for the next step.
 	trial, hold, until time.Duration
 	// careful means that the origin has refused a connection, so each step adds only one
 	// connection.
@@ -148,7 +150,7 @@ func (t *Tuner) step() {
 // mean returns the rate since the last change of target.
 func (t *Tuner) mean() float64 { return float64(t.brought) / t.age.Seconds() }
 
-// isSlow reports whether connections are slow and no step has failed yet.
+// isSlow reports whether the rate per connection is below tunerSlow and no step has failed yet.
 func (t *Tuner) isSlow() bool {
 	return !t.careful && t.until == 0 && t.mean() < tunerSlow*float64(t.target)
 }
@@ -178,7 +180,7 @@ func (t *Tuner) justified() int {
 	return min(max(n, t.from), t.target)
 }
 
-// wait delays the next step, and doubles the delay after it.
+// wait delays the next step by d, and doubles the delay that follows the next failed step.
 func (t *Tuner) wait(d time.Duration) {
 	t.until = t.clock + d
 	t.hold = min(2*max(t.hold, d), tunerHoldMost)

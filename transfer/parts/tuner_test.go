@@ -152,7 +152,7 @@ func TestTunerStaysLowWhereOneConnectionFillsTheLink(t *testing.T) {
 	}
 }
 
-// Probing must be rare where it does not help.
+// If more connections do not help, the Tuner must try them only rarely.
 func TestTunerProbesLessAndLess(t *testing.T) {
 	s := newSimulation(link{total: 800 * mega}, 16)
 	var with2 time.Duration

@@ -52,8 +52,8 @@ func (s S3) SameServer(other S3) bool { return s.Qualify("") == other.Qualify(""
 // IsZero reports whether the account selects nothing.
 func (a Account) IsZero() bool { return a == Account{} }
 
-// Identity returns a string that differs between two accounts if the same URL may name different
-// content for them. It is "" for the default server and credentials.
+// Identity returns a string that distinguishes accounts for which the same URL may name different
+// content. It is "" for the default server and credentials.
 func (a Account) Identity() string {
 	if a.Remote+a.S3.Endpoint+a.S3.Profile == "" {
 		return ""
@@ -61,8 +61,9 @@ func (a Account) Identity() string {
 	return fmt.Sprintf("%q", []string{a.Remote, a.S3.Endpoint, a.S3.Profile})
 }
 
-// Follow returns the account for the URL to, which replaces or is referenced by the account's URL
-// from. An account is never carried over to a different server.
+// Follow returns the account to use for a new URL (to) that replaces, or is referenced by, the
+// account's own URL (from). If the new URL is on a different server, Follow returns the zero
+// Account.
 func (a Account) Follow(from, to string) Account {
 	if locator.OriginOf(from) == locator.OriginOf(to) || locator.SchemeOf(from).HasBuckets() && locator.SchemeOf(to).HasBuckets() {
 		return a
@@ -115,7 +116,8 @@ func (s S3) normalize(url, field string) (S3, *errcode.Error) {
 	return s, e
 }
 
-// NoProfiles returns the error with which a service refuses a profile.
+// NoProfiles returns the error for a request that names an AWS profile, which a service does not
+// allow.
 func NoProfiles(field string) *errcode.Error {
 	return errcode.Invalid(errcode.Field, field, "a service does not use the AWS profiles of its host; create a remote with an access key")
 }

@@ -111,8 +111,8 @@ func decodedWord(name string) string {
 	return DecodeValue(name)
 }
 
-// DecodeValue converts the value of a header to UTF-8: from ISO 8859-1 if it is text in that encoding,
-// and otherwise with percent-encoding.
+// DecodeValue converts the value of a header to UTF-8. Text in ISO 8859-1 is transcoded; other
+// invalid bytes are percent-encoded.
 func DecodeValue(value string) string {
 	if utf8.ValidString(value) {
 		return value

@@ -5,9 +5,9 @@ import "time"
 // Network has the network settings for a server. All of them are secret: proxies have passwords,
 // and there may be a private key.
 type Network struct {
-	// Proxy is the URL of the proxy for every host that NoProxy does not name. If it is empty, the
-	// other fields apply to URLs of their schemes (FTPProxy also to ftps), but never to this
-	// machine.
+	// Proxy is the URL of the proxy for every host that NoProxy does not name. If Proxy is empty,
+	// each of the other fields applies to the URLs of its scheme, and FTPProxy also applies to
+	// ftps. These per-scheme proxies are never used for the local machine.
 	Proxy, HTTPProxy, HTTPSProxy, FTPProxy, SFTPProxy string
 	// NoProxy are hosts, domains and networks, separated by commas, that are
 	// connected to directly; "*" is all.

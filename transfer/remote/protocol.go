@@ -47,8 +47,9 @@ func (p Protocol) HasSession() bool {
 	return p == ProtocolTus || p == ProtocolIETF || p == ProtocolGCS || p.WritesFiles()
 }
 
-// WritesFiles reports whether the protocol is that of a file server. The backend of the server names
-// such a protocol, and the session is a temporary file.
+// WritesFiles reports whether p is the protocol of a file server. Such a protocol is named by the
+// server's backend rather than chosen by the user, and its session is a temporary file on the
+// server.
 func (p Protocol) WritesFiles() bool { return p != "" && !slices.Contains(Protocols, p) }
 
 // Idempotent reports whether a method with content may be repeated (RFC 9110, section 9.2.2).

@@ -216,8 +216,8 @@ func (r *Remote) Contains(url string) bool {
 	return below && !absolute && !hasDotSegment(path)
 }
 
-// Allow returns an error unless the remote's current settings allow a transfer with the account a
-// to use the canonical URL.
+// Allow checks that the remote's current settings allow a transfer to access url, which must be
+// canonical. The argument a is the transfer's account.
 func (r *Remote) Allow(a Account, url string, write bool) *errcode.Error {
 	e := &errcode.Error{Op: "use remote", Subject: r.Name}
 	switch {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Session is the state of an upload on its server. Its URLs alone may grant write access, so it is
-// as secret as a credential.
+// Session is the state of an upload on its server. Knowing its URLs may be enough to write to the
+// server, so a Session is as secret as a credential.
 type Session struct {
 	// Protocol is the protocol in use, or "" until one is chosen. Reason explains the choice.
 	Protocol Protocol
@@ -67,9 +67,10 @@ func (s *Session) Has(number int) bool {
 	return found
 }
 
-// Leftovers returns the URLs that must be deleted on the server. A presigned upload exists even
-// before the transfer has run. After the upload is removed, the session has a protocol but no part
-// size.
+// Leftovers returns the URLs that must be deleted on the server. They include abort, the abort URL
+// of a presigned upload, even if the transfer has never run, because the user created that upload.
+// The URL abort is omitted once the upload is removed, which leaves the session with a protocol but
+// no part size.
 func (s *Session) Leftovers(abort string) (urls []string) {
 	if s.URL != "" {
 		urls = append(urls, s.URL)

@@ -10,8 +10,8 @@ import (
 	"godwit/transfer/remote"
 )
 
-// checkFileServer refuses options that would have no effect on a file server, and a key without a
-// certificate for an HTTP server.
+// checkFileServer refuses options that would have no effect on a file server. For an HTTP server,
+// it refuses a client key that has no certificate.
 func checkFileServer(s *Spec) *errcode.Error {
 	scheme := locator.SchemeOf(s.RemoteURL())
 	onlyLogin := scheme.HasHost() && !scheme.OverHTTP()

@@ -34,7 +34,8 @@ func DeriveID(source, destination string) string {
 	return derivedPrefix + strings.ToLower(idEncoding.EncodeToString(sum[:derivedSize]))
 }
 
-// The form of derived ids. A repeated command adds a hyphen and a number.
+// These constants define the form of derived ids. A command that repeats a transfer may append a
+// hyphen and a number.
 const (
 	derivedPrefix = "t"
 	derivedSize   = 16

@@ -10,8 +10,9 @@ import (
 )
 
 // objectHeaders are the headers that an S3 object may be stored with ("PutObject", S3 API
-// reference), and objectPrefixes are the prefixes of further such headers. Customer-provided keys
-// are omitted, because each request for the object would need them.
+// reference). objectPrefixes are the name prefixes of further such headers. The headers for
+// customer-provided encryption keys are omitted, because every request for the object would need
+// them.
 var objectPrefixes, objectHeaders = []string{"x-amz-grant-", "x-amz-meta-"}, []string{
 	"cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires",
 	"x-amz-acl", "x-amz-storage-class", "x-amz-tagging", "x-amz-website-redirect-location",

@@ -15,8 +15,8 @@ type Outgoing struct {
 	SourcePin Pin
 	// Spooled: the source was written only for this transfer, and is removed with it.
 	Spooled bool
-	// Name is the name of the content below a destination that ends in a slash, "" if the
-	// destination has the name.
+	// Name is the file name to upload under if the destination ends in a slash. It is "" if the
+	// destination already includes the name.
 	Name string
 	// Form is a body that is sent instead of the source. A Form without parts means no form.
 	Form Form

@@ -7,8 +7,9 @@ import (
 	"godwit/transfer/remote"
 )
 
-// WithOptionsOf returns the upload s with those options of o that may change during a session.
-// These are all options that affect neither the content that the server receives nor the protocol.
+// WithOptionsOf returns a copy of the upload spec s, with the options that may change during a
+// session taken from o. An option may change if it affects neither the protocol nor the content
+// that the server receives.
 func (s *Spec) WithOptionsOf(o *Spec) Spec {
 	out := *s
 	out.RateLimit, out.RateSchedule, out.Connections = o.RateLimit, o.RateSchedule, o.Connections

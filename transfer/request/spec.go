@@ -55,8 +55,8 @@ const (
 // A field with the tag "option" is copied to and from the field of that name in the Transfer of the
 // API and in the Spec of the record. Such a field is shown and stored in the clear.
 type Spec struct {
-	// ID, Group and CompletionGroup are plain in a request and a template, and qualified in a transfer;
-	// see [Spec.In].
+	// ID, Group and CompletionGroup are plain ids in a request or a template. In a transfer they
+	// are qualified with the namespace; see [Spec.In].
 	ID        string
 	Direction Direction
 	// Source is the canonical URL to fetch; Mirrors are further URLs of the
@@ -78,8 +78,8 @@ type Spec struct {
 	SourceHeaders []remote.Header
 	SourceNetwork remote.Network
 	Body          []byte
-	// ContinueFrom is the file:// or s3:// URL of the first bytes of the content, which another
-	// program has downloaded, or "". It may be the destination, which is then replaced.
+	// ContinueFrom is the file:// or s3:// URL of a partial download made by another program, or
+	// "". It may be the destination, which the finished download then replaces.
 	ContinueFrom string
 	// Previous is the location of the version that the result supersedes, if that is not the
 	// destination; "" for none. Warm sets that keep several versions set it.
@@ -98,7 +98,7 @@ type Spec struct {
 	WantSHA256 bool
 	// RemoteTime gives the result the modification time of the source.
 	RemoteTime bool `option:"remote_time"`
-	// RandomAccess fetches first the ranges that readers of the content are waiting for.
+	// RandomAccess gives priority to the ranges that readers of the content are waiting for.
 	RandomAccess bool `option:"random_access"`
 	// NoShare prevents copying bytes from other transfers of the same URL.
 	NoShare bool `option:"no_share"`
@@ -158,7 +158,7 @@ type Spec struct {
 	CreatedBy string
 }
 
-// In returns a normalized spec as a transfer of the namespace ns, with qualified ids.
+// In returns a copy of the normalized spec s with its ids qualified with the namespace ns.
 func (s Spec) In(ns string) Spec {
 	s.ID, s.Group, s.CompletionGroup = namespace.Qualify(ns, s.ID), namespace.Qualify(ns, s.Group), namespace.Qualify(ns, s.CompletionGroup)
 	return s
@@ -196,8 +196,8 @@ func (s *Spec) MayGrow(source string) bool {
 	return s.IgnoreSize && !scheme.HasBuckets() && !scheme.Hub
 }
 
-// ContinuesDestination reports whether an existing destination is replaced only if it is the
-// beginning of the content.
+// ContinuesDestination reports whether the download continues from a partial file at its own
+// destination. That file is replaced only if it is the beginning of the content.
 func (s *Spec) ContinuesDestination() bool {
 	return s.IfExists == IfExistsFail && s.ContinueFrom != "" && s.ContinueFrom == s.Destination
 }
@@ -236,7 +236,8 @@ const DefaultRetries = 10
 
 // Fingerprint has hashes of the settings of a command.
 type Fingerprint struct {
-	// Local covers the settings that concern every transfer, Identity those that select its
-	// credentials for S3 and SFTP. Identity is "" if the transfer uses neither.
+	// Local is the hash of the settings that concern every transfer. Identity is the hash of the
+	// settings that select the transfer's credentials for S3 and SFTP, or "" if the transfer uses
+	// neither.
 	Local, Identity string
 }

@@ -7,8 +7,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// fetchIntoStore turns an upload from a store to an S3 object into a download, so that the node
-// fetches the source as it would from a server.
+// fetchIntoStore turns an upload into a download if its source is in a store and its destination is
+// an S3 object. The node then fetches the source as it would from a server.
 func fetchIntoStore(s *Spec) *errcode.Error {
 	if s.Direction != Upload || !locator.SchemeOf(s.Source).IsStore() || !locator.SchemeOf(s.Destination).HasBuckets() {
 		return nil

@@ -43,7 +43,7 @@ func CheckCompletionID(id, field string) *errcode.Error {
 }
 
 // checkBodySource checks the location of a stored request body, and brings it into canonical form.
-// The code that has access to the store pins the version.
+// The body's version (Spec.BodyPin) is set elsewhere, by code that has access to the store.
 func checkBodySource(s *Spec) *errcode.Error {
 	if len(s.Body) > 0 {
 		return errcode.Invalid(errcode.Body, "bodySource", "pass the body or its location, not both")

@@ -13,7 +13,8 @@ func secretOf(bytes int) string {
 	return SecretPrefix + base64.StdEncoding.EncodeToString(make([]byte, bytes))
 }
 
-// TestNormalizeWhatComesAfter checks sets, resolver and notifications.
+// TestNormalizeWhatComesAfter checks the normalization of a transfer's groups, resolver and
+// notifications.
 func TestNormalizeWhatComesAfter(t *testing.T) {
 	hook := func(url, secret string) func(*Spec) {
 		return func(s *Spec) { s.Resolver = Webhook{URL: url, Secret: secret} }

@@ -6,7 +6,7 @@
 //
 // Daylight saving time is handled as in cron. A time that the clock skips is due right after the
 // gap, and a time that the clock repeats is due only the first time. An expression that matches
-// every hour keeps its rhythm.
+// every hour is not adjusted, and keeps its regular interval.
 package schedule
 
 import (
@@ -41,9 +41,9 @@ func Check(every time.Duration, cron string) *errcode.Error {
 
 // Next returns when the next run is due, or the zero time if there is no valid schedule.
 //
-// An interval counts from started, the start of the last run, so the result may be in the past; it
-// is now if there was no run. A cron expression is due at its first time after now. Without
-// CRON_TZ it uses the time zone of now.
+// An interval is measured from started, the start of the last run, so the result may be in the
+// past. If there was no run yet, the result is now. A cron expression is due at its first time
+// after now. Without CRON_TZ it uses the time zone of now.
 func Next(every time.Duration, cron string, started, now time.Time) time.Time {
 	switch {
 	case every > 0 && started.IsZero():

@@ -143,9 +143,9 @@ func (m *machine) failed(a Attempt) {
 	m.do(Wait{Until: m.NotBefore})
 }
 
-// onInterrupted undoes the attempt, because the receiver did not cause it to end. The next owner
-// repeats it immediately. An attempt to run a command stays in the history, and the next attempt
-// has a new number.
+// onInterrupted handles an attempt that was stopped by its node. The receiver is not at fault, so
+// the attempt does not count toward the plan, and the next owner repeats it immediately. An attempt
+// to run a command stays in the history, and the next attempt has a new number.
 func (m *machine) onInterrupted(ev Interrupted) {
 	if m.Phase != PhaseRunning || ev.Number != m.Attempts {
 		return
@@ -164,8 +164,8 @@ func (m *machine) onInterrupted(ev Interrupted) {
 	m.persist()
 }
 
-// onRedeliver starts a new plan under the same id, or immediately starts the next attempt of the
-// current plan.
+// onRedeliver delivers the task again. An ended task starts a new plan (a new series of attempts)
+// under the same id. A pending task starts its next attempt immediately.
 func (m *machine) onRedeliver() {
 	switch {
 	case m.Phase == PhasePending:
@@ -176,7 +176,7 @@ func (m *machine) onRedeliver() {
 	}
 }
 
-// restartPlan starts a new plan.
+// restartPlan starts a new plan, that is, a new series of attempts.
 func (m *machine) restartPlan() {
 	m.Phase, m.Planned = PhasePending, 0
 	m.Err, m.NotBefore, m.Finished = nil, time.Time{}, time.Time{}
@@ -184,8 +184,8 @@ func (m *machine) restartPlan() {
 		m.begin()
 		return
 	}
-	// Do not start the attempt in this call: the state is about to be recorded, and a record never
-	// shows a request as running.
+	// Start the attempt in a later call, through Wait. The state is about to be recorded, and the
+	// record must never show a request as running.
 	m.persist()
 	m.do(Wait{Until: m.c.Now})
 }

@@ -16,11 +16,11 @@ type simulation struct {
 	t             *rapid.T
 	now           time.Time
 	state, record State
-	// writes counts written records, outcomes completed attempts, and plans the requests for a new
-	// plan.
+	// writes counts the writes of the record. outcomes counts the completed attempts. plans counts
+	// the requests for a new plan.
 	writes, outcomes, plans int
-	// inPlan counts the outcomes of the current plan. While interrupted, nothing happens until the
-	// next owner loads the record.
+	// inPlan counts the completed attempts of the current plan. While interrupted is set, nothing
+	// happens until the next owner loads the record.
 	inPlan      int
 	interrupted bool
 	begun       int

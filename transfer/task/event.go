@@ -2,7 +2,7 @@ package task
 
 import "time"
 
-// Event is an input of Apply. The set is closed.
+// Event is an input of Apply. Only the types in this package implement it.
 type Event interface{ event() }
 
 // The events.
@@ -11,8 +11,8 @@ type (
 	Recovered struct{}
 	// Due reports that the time of a Wait has come.
 	Due struct{}
-	// Delivered is the response to the Deliver with the same number. Submitted are the ids of the
-	// transfers that a Submit has created so far.
+	// Delivered is the response to the Deliver with the same number. For a task of the kind Submit,
+	// Submitted lists the ids of the transfers created so far.
 	Delivered struct {
 		Number    int
 		Attempt   Attempt

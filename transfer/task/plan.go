@@ -6,8 +6,8 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// planAttempts is the number of attempts in a plan. execPlanAttempts is the number for commands,
-// which cost more than requests.
+// planAttempts is the number of attempts in a plan, the series of attempts after which a task is
+// abandoned. execPlanAttempts is that number for commands, which cost more than requests.
 const (
 	planAttempts     = 10
 	execPlanAttempts = 5

@@ -83,7 +83,8 @@ func NormalizeUpdate(s Spec) (Spec, *errcode.Error) {
 	return n, err
 }
 
-// with returns s with the fields that are set in the Spec of an Update.
+// with returns a copy of s in which the fields that are set in by, the Spec of an Update, replace
+// those of s.
 func (s Spec) with(by Spec) Spec {
 	s.URL, s.Secret = cmp.Or(by.URL, s.URL), cmp.Or(by.Secret, s.Secret)
 	s.Format, s.Timeout = cmp.Or(by.Format, s.Format), cmp.Or(by.Timeout, s.Timeout)

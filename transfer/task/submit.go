@@ -14,8 +14,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// Vars are the values of the variables in a Submit's template: id and destination of a member, the
-// last segment of that destination, the completion group and the task.
+// Vars are the values of the variables in the template of a Submit task. ID and Destination are
+// those of a member, and Name is the last segment of that destination. Group and Task are the ids
+// of the completion group and the task.
 type Vars struct{ ID, Name, Destination, Group, Task string }
 
 // VarsOf returns the variables for a member of a group. Member is its id, destination its

@@ -32,7 +32,7 @@ type Spec struct {
 	// variables, so it is not normalized.
 	Template *request.Spec
 	// Text is the text of a Notification, and Channel is its receiver. A message replaces earlier
-	// messages with the same Tag, and is not sent after Expires, unless that is zero.
+	// messages with the same Tag. If Expires is not zero, the message is not sent after that time.
 	Text, Channel, Tag string
 	Expires            time.Time
 }
@@ -62,8 +62,9 @@ type Hook struct {
 	Timeout time.Duration
 }
 
-// Fallback returns simpler options for a receiver whose status shows that it refused a delivery
-// because of the size or media type. It returns false if there are none.
+// Fallback returns simpler options to retry with, if the HTTP status shows that the receiver
+// refused a delivery because of its size or media type. It returns false if there are no simpler
+// options.
 func (h Hook) Fallback(status int) (Hook, bool) {
 	switch {
 	case status == http.StatusRequestEntityTooLarge && !h.Summary:
@@ -111,7 +112,8 @@ type State struct {
 	// CompletionGroup or Transfer names the trigger of the task.
 	CompletionGroup, Transfer string
 	Phase                     Phase
-	// Attempts counts all attempts, Planned those of the current plan.
+	// Attempts counts all attempts. Planned counts the attempts of the current plan; a redelivery
+	// starts a new plan.
 	Attempts, Planned int
 	// History has the last attempts, oldest first.
 	History []Attempt

@@ -15,7 +15,7 @@ type MaxDelete struct {
 	// percentage of the destination's files.
 	Files   *int64
 	Percent *float64
-	// Off lifts the limit, and allows an empty source.
+	// Off removes the limit, and allows deletions even if the source is empty.
 	Off bool
 }
 
@@ -29,14 +29,16 @@ type Verdict uint8
 const (
 	// Proceed: the files may be deleted.
 	Proceed Verdict = iota
-	// Refused means that the run's view of the source may be wrong. Approval has no effect.
+	// Refused means that nothing is deleted, because the listing of the source may be wrong.
+	// Approval has no effect.
 	Refused
 	// Held: the deletions wait for approval.
 	Held
 )
 
-// Deletions decides on the entries with the action Delete, after all other actions have ended.
-// Complete reports that both listings were complete. The reason is "" for Proceed.
+// Deletions decides whether the entries with the action Delete may be executed. It is called after
+// all other actions have ended. The argument complete reports whether both listings were complete.
+// The reason is "" for Proceed.
 func Deletions(limit MaxDelete, counts Counts, listed Listed, complete bool) (v Verdict, reason string) {
 	n := counts.Deletable.Files
 	switch {

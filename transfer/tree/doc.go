@@ -5,6 +5,7 @@
 // last in sync. [Rules.Decide] chooses the action for each path. The clocks of two machines are
 // never compared, and an unchanged file costs no request.
 //
-// The result is cut into pages. A page with actions is the work of one batch. Once outcomes have
-// replaced the actions, the page becomes part of the report and of the next index.
+// The resulting entries are divided into pages. Each page that has actions is executed by one
+// batch, which replaces the actions with their outcomes. The page then becomes part of the run's
+// report and of the index for the next run.
 package tree

@@ -57,8 +57,9 @@ func (v *Version) sameTime(o *Version) bool {
 	return !v.ModTime.IsZero() && precision <= time.Second && v.ModTime.Truncate(precision).Equal(o.ModTime.Truncate(precision))
 }
 
-// Synced records that the destination of a path had the content of its source. Only a file with
-// this record counts as written or adopted by the sync.
+// Synced records the versions at which the source and the destination of a path had the same
+// content. Only a file with this record counts as the sync's own, that is, as written or adopted by
+// the sync.
 type Synced struct {
 	Source, Destination Version
 	// CRC64 is the CRC-64/NVME of the content, if HasCRC64.
@@ -74,13 +75,15 @@ type Action uint8
 // The actions.
 const (
 	NoAction Action = iota
-	// Copy writes the destination. If Entry.Destination is nil, Copy replaces nothing.
+	// Copy writes the destination. If Entry.Destination is nil, Copy must not overwrite an existing
+	// file.
 	Copy
-	// Stat replaces the listed versions, which are too coarse, with exact versions, and decides
-	// again with [Rules.DecideExactly].
+	// Stat fetches exact versions, because the versions in the listings are too coarse.
+	// [Rules.DecideExactly] then chooses the action again.
 	Stat
-	// Verify compares the content of both files, or the source with Synced.CRC64 if the destination
-	// is unchanged. A difference leads to [Rules.Differs].
+	// Verify compares the content of the source with that of the destination. If the destination is
+	// unchanged, it compares the source with Synced.CRC64 instead. If the contents differ,
+	// [Rules.Differs] chooses the next action.
 	Verify
 	// Delete removes the destination, but only in the last phase of a run; see [Deletions].
 	Delete
@@ -126,16 +129,17 @@ type Entry struct {
 	Action              Action
 	Source, Destination *Version
 
-	// Outcome is the result of run number Run. While Action is pending, Outcome is the result if
-	// the action succeeds. Run is 0 for an outcome that repeats in every run.
+	// Outcome is the result of the run whose number is Run. While Action is pending, Outcome is the
+	// result that the action has if it succeeds. Run is 0 if the outcome applies to every run.
 	Outcome Outcome
 	Run     int64
 	// Err is the cause of the outcome Failed.
 	Err *errcode.Error
 }
 
-// OutcomeIn returns the outcome of the entry in a run whose pages include it. Entries of unchanged
-// files keep the outcome of an earlier run, so that their pages need not be written again.
+// OutcomeIn returns the outcome of the entry in the given run, whose pages must include the entry.
+// This can differ from e.Outcome: the entry of an unchanged file keeps the outcome of an earlier
+// run, so that its page need not be written again.
 func (e *Entry) OutcomeIn(run int64) Outcome {
 	if e.Run != 0 && e.Run != run {
 		return Unchanged

@@ -14,8 +14,9 @@ const (
 	MaxPaths = 100_000_000
 	// LargeFile is the size in bytes above which a file is copied by a separate transfer.
 	LargeFile = 16 << 20
-	// pageEntries is the usual length of a page. A page that follows a page of the index may have
-	// from half to twice that length, so that a change does not shift all later pages.
+	// pageEntries is the usual number of entries in a page. To end where a page of the index ends,
+	// a page may have from half to twice that number. A change therefore does not shift all later
+	// pages.
 	pageEntries = 1000
 	// pageBytes limits the total size of a page's small files, and pageLargeFiles the number of its
 	// large files, so that the batches of a run can be spread evenly.
@@ -29,8 +30,9 @@ const (
 type Cursor struct {
 	// After is the last path that was decided.
 	After string
-	// Files are the source's paths and the destination's links that are a prefix of After, such as
-	// "a" for "a.txt". A later path such as "a/b" would collide with them.
+	// Files lists the source files and destination links whose path is a string prefix of After,
+	// such as "a" if After is "a.txt". They are kept because a later path such as "a/b" would use
+	// one of them as a folder.
 	Files []string
 	// Listed counts the selected files up to After, Paths all paths.
 	Listed Listed
@@ -138,7 +140,8 @@ func (p *planner) nextPath() (path string, found bool) {
 	return path, found
 }
 
-// step decides for one path, and reports whether a page of the index has ended there.
+// step decides the action for one path, and reports whether that path is the last in a page of the
+// index.
 func (p *planner) step(path string) bool {
 	source, sourceKnown := p.source.take(path)
 	destination, destinationKnown := p.destination.take(path)
@@ -178,8 +181,8 @@ func (p *planner) step(path string) bool {
 	return endsOldPage
 }
 
-// fileAbove returns an earlier source file whose name path uses as a folder. If there is none, it
-// records path as a file and returns "".
+// fileAbove returns an earlier source file that path treats as a folder, such as "a" for the path
+// "a/b". If there is none, it remembers path as a file and returns "".
 func (p *planner) fileAbove(path string) string {
 	files := p.at.Files
 	for len(files) > 0 && !strings.HasPrefix(path, files[len(files)-1]) {

@@ -258,8 +258,8 @@ func spoiler(r *rand.Rand) func([]File) []File {
 	}
 }
 
-// TestRandomRuns checks that only files of the sync are deleted, only if the source lacks them, and
-// that a run without gaps leaves equal trees.
+// TestRandomRuns checks that a sync deletes only its own files, and only if the source lacks them.
+// It also checks that source and destination are equal after a run with complete listings.
 func TestRandomRuns(t *testing.T) {
 	for seed := range uint64(200) {
 		r, w := rand.New(rand.NewPCG(seed, 0)), newWorld()

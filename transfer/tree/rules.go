@@ -70,9 +70,9 @@ type Rules struct {
 	Started time.Time
 }
 
-// Decide returns the entry of a path; last is the path's entry in the index. Each of source,
-// destination and last is nil if it does not exist. The returned entry is needed only if keep is
-// true.
+// Decide returns the entry for a path, with the action to execute. The argument last is the path's
+// entry in the index. Each of source, destination and last is nil if it does not exist. The
+// returned entry is needed only if keep is true.
 func (r *Rules) Decide(path string, source, destination *Version, last *Entry) (e Entry, keep bool) {
 	e = Entry{Path: path, Source: source, Destination: destination, Run: r.Run}
 	if last != nil {
@@ -110,7 +110,7 @@ func (r *Rules) Differs(e *Entry) {
 	r.replace(e, outcome)
 }
 
-// InSync returns the record for two versions with the same content.
+// InSync returns the Synced record for a source and a destination that have the same content.
 func (r *Rules) InSync(source, destination Version) *Synced {
 	recent := source.Kind == Regular && source.ETag == "" && source.ModTime.After(r.Started.Add(-settleTime))
 	return &Synced{Source: source, Destination: destination, Recent: recent}
@@ -121,7 +121,8 @@ func (e *Entry) standsForUnchanged() bool {
 	return e.Action == NoAction && e.Outcome >= New && e.Outcome <= Unchanged
 }
 
-// repeat gives the entry an outcome that costs no write as long as it stays the same.
+// repeat gives the entry an outcome that is not tied to a run number, so that its page need not be
+// written again while the outcome stays the same.
 func (e *Entry) repeat(outcome Outcome) { e.Outcome, e.Run, e.Destination = outcome, 0, nil }
 
 func (e *Entry) ignore() {

@@ -218,8 +218,9 @@ func sameServer(a, b locator.Location) bool {
 	return a.Host == b.Host && (a.Scheme.Name == b.Scheme.Name || a.Scheme.OverHTTP() && a.Scheme.Over == b.Scheme.Over)
 }
 
-// mayDeleteSource reports whether a sync deletes in a prefix that contains its source's prefix. Two
-// S3 endpoints may be names of one server.
+// mayDeleteSource reports whether a sync could delete its own source, because it deletes under a
+// prefix that contains the source's prefix. Different S3 endpoints do not rule this out, because
+// they may be names of one server.
 func mayDeleteSource(s *Spec) bool {
 	source, _ := locator.ParseFolder(s.Template.Source, "")
 	destination, _ := locator.ParseFolder(s.Template.Destination, "")

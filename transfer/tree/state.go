@@ -44,7 +44,7 @@ const (
 
 // Limits of a State.
 const (
-	// MaxGaps is the number of gaps that a run keeps.
+	// MaxGaps is how many gaps (folders that could not be listed) a run keeps.
 	MaxGaps = 20
 	// MaxRuns is the number of runs that a sync keeps.
 	MaxRuns = 10
@@ -61,7 +61,8 @@ type Run struct {
 	// Finished is zero until the run has ended.
 	Started, Finished time.Time
 
-	// Cursor is the position of the plan. Planned: the plan has ended, so the totals are known.
+	// Cursor is how far planning has progressed. Planned means that planning has ended, so the
+	// totals are known.
 	Cursor  Cursor
 	Planned bool
 	// Counts covers all planned entries. InFlight is the number of bytes of pending entries that
@@ -78,8 +79,9 @@ type Run struct {
 	Reason string
 	// Err is the cause of the status StatusFailed, or of a pause that no user has requested.
 	Err *errcode.Error
-	// Table has the report of a run that has ended, until the retention period has passed. Before the
-	// end, it has the entries as they were when the current step began.
+	// Table refers to the pages of the run. While the run is in progress, they hold the entries as
+	// they were when the current step began. Once it has ended, they hold its report, until the
+	// retention period has passed.
 	Table Table
 	// TaskID is the task that reports the end of the run; "" for none.
 	TaskID string

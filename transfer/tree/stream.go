@@ -33,7 +33,7 @@ type listing struct {
 	head *File
 	// last is the path of the last file that was read, or the cursor.
 	last string
-	// gaps are the folders with errors that the merge has not passed.
+	// gaps are the folders that could not be listed and that the merge has not yet moved past.
 	gaps  []string
 	onGap func(folder string, err *errcode.Error)
 }
@@ -66,8 +66,8 @@ func (l *listing) advance() {
 	}
 }
 
-// take returns the version at a path, nil if there is none. Known is false if the listing has
-// failed where the path would be. Paths must ascend.
+// take returns the version at a path, or nil if there is none. The result known is false if the
+// path is in a part of the listing that failed. Successive calls must pass ascending paths.
 func (l *listing) take(path string) (v *Version, known bool) {
 	if l.head != nil && l.head.Path == path {
 		v = &l.head.Version

@@ -4,9 +4,10 @@ package tree
 // refers to no entries.
 type PageRef struct {
 	Name string
-	// Last is the last path below the reference.
+	// Last is the last path in the pages that the reference covers.
 	Last string
-	// Pages is the number of pages of entries below the reference: 1 for such a page itself.
+	// Pages is the number of pages of entries that the reference covers. It is 1 for a direct
+	// reference to such a page.
 	Pages  int64
 	Counts Counts
 }

@@ -7,9 +7,11 @@ import (
 )
 
 // Audit compares the listing of a destination with the index. It yields an entry for each selected
-// file that was in sync. The outcome is Unchanged, Failed, or Skipped if neither can be proven. An
-// entry with the action Verify still needs [Entry.VerifyCRC64]. If content is true, an unchanged
-// version does not count as proof.
+// file that was in sync. The outcome is Unchanged if the file matches, Failed if it does not, and
+// Skipped if neither can be proven.
+//
+// If an entry has the action Verify, the caller must read the file and call [Entry.VerifyCRC64]. If
+// content is true, an unchanged version is not accepted as proof that the file matches.
 func Audit(filter *Filter, destination iter.Seq[File], index iter.Seq2[[]Entry, error], content bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var gap *errcode.Error

@@ -1,11 +1,11 @@
-// Package warm has the state of a warm set: a list of URLs whose content is kept at a destination
+// Package warm holds the state of a warm set: a list of URLs whose content is kept at a destination
 // and updated regularly.
 //
-// A run reads the list, checks the source of each item for new content, and downloads that in a
-// completion group. Any node that has the State can continue a run:
+// A run reads the list and checks the source of each item for new content. The downloads of the new
+// content form one completion group. Any node that has the State can resume a run:
 //
 //	Begin ── the list is read, sources are checked ── Fetching ── all downloads have ended ── End
 //	  └────────────── the list cannot be read: Fail, the items stay
 //
-// It never reads a clock or a list itself.
+// The package never reads a clock or a list itself.
 package warm

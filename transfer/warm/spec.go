@@ -28,8 +28,8 @@ const (
 // Spec is the user's specification of a warm set.
 type Spec struct {
 	Name string
-	// Download is the template for all downloads. Its Source is the URL of the list, or "" if List
-	// has it; its Destination is a folder and ends in a slash.
+	// Download is the template for all downloads. Its Source is the URL of the list, or "" if the
+	// field List holds the list itself. Its Destination is a folder and ends in a slash.
 	Download request.Spec
 	List     []byte
 	// Group is the template for the completion group of each run.

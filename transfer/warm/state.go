@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// retryDelay is the longest time until a failed run of a set with a schedule is repeated.
+	// retryDelay is the maximum delay before a failed run is retried. Only sets with a schedule
+	// retry.
 	retryDelay = 10 * time.Minute
 	// joinWindow is how long after the start of a run a new request joins that run instead of
 	// starting another.
@@ -107,10 +108,11 @@ type State struct {
 	Spec Spec
 	// Run is the id of the current or last run, and of its completion group.
 	Run string
-	// Running: the run has not ended. Fetching: all its downloads were created.
+	// Running means that the run has not ended. Fetching means that all downloads of the run have
+	// been created.
 	Running, Fetching bool
-	// Started and Ended are the times of the last run, Succeeded is the start of the last run
-	// without a failure. Next is the start of the next run, zero if it is not known.
+	// Started and Ended are the start and the end of the last run. Succeeded is the start of the
+	// last run without a failure. Next is the start of the next run, or zero if it is not known.
 	Created, Started, Ended, Succeeded, Next time.Time
 	Items                                    []Item
 	// Omitted counts the entries of the list beyond MaxItems.
@@ -142,7 +144,8 @@ func (s *State) WebhookSecret(url, fallback string) string {
 	return fallback
 }
 
-// MayBegin reports whether a user's request starts a run. Otherwise it joins the current one.
+// MayBegin reports whether a user's request starts a new run. If it does not, the request joins the
+// current run.
 func (s *State) MayBegin(now time.Time) bool {
 	return !s.Running || s.Fetching && now.Sub(s.Started) >= joinWindow
 }
@@ -275,9 +278,9 @@ func (s *State) SetList(list []ListEntry, identify func(url string) string) (unw
 // time.
 func itemKey(l *ListEntry) string { return locator.ShownLocation(l.URL) + "\x00" + l.Name }
 
-// ApplyMaxBytes skips downloads that would exceed MaxBytes. sizes has the new sizes of items that
-// are to be downloaded, by index; unknown sizes count as 0. admitted has the sizes of downloads
-// that this run has started already.
+// ApplyMaxBytes skips downloads that would make the set exceed MaxBytes. Both maps are keyed by the
+// index of the item. The map sizes holds the new sizes of the items to be downloaded; unknown sizes
+// count as 0. The map admitted holds the sizes of the downloads that this run has already started.
 func (s *State) ApplyMaxBytes(sizes, admitted map[int]int64) {
 	if s.Spec.MaxBytes == 0 {
 		return
@@ -316,7 +319,8 @@ func (s *State) AddVersion(i *Item, v Version) {
 }
 
 // Discard marks the destination of a canceled download as obsolete, because a node may have
-// published the file just before it crashed. The only version of an item is never discarded.
+// published the file just before it crashed. Discard does nothing if the set keeps only one version
+// of each item, or if the destination belongs to a kept version.
 func (s *State) Discard(i *Item, destination string) {
 	if s.Spec.Keep > 1 && !slices.ContainsFunc(i.Versions, func(v Version) bool { return v.Destination == destination }) {
 		s.Obsolete = append(s.Obsolete, destination)

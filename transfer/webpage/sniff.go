@@ -14,8 +14,8 @@ const (
 	utf8BOM = "\xef\xbb\xbf"
 )
 
-// documentTags mark content as HTML regardless of its Content-Type. Fragments that start with
-// otherTags count only if the server labels them as HTML.
+// Content that starts with one of documentTags is HTML regardless of its Content-Type. Content that
+// starts with one of otherTags counts as HTML only if the server labels it as HTML.
 const (
 	documentTags = " html head body "
 	otherTags    = " script meta title link style base iframe frameset noscript form input div span p a b br hr" +

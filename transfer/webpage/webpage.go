@@ -19,7 +19,8 @@ import (
 type Content struct {
 	// Type is the Content-Type, "" if there is none.
 	Type string
-	// Head has the first bytes: HeadSize of them, all of them, or enough for [Settled].
+	// Head holds the first bytes of the content: HeadSize bytes, the whole content, or enough bytes
+	// for [Settled] to return true.
 	Head []byte
 }
 
@@ -28,7 +29,8 @@ type Previous struct {
 	// Exists means that there is a file that the download replaces or supersedes. Unreadable means
 	// that the content of that file is not known.
 	Exists, Unreadable bool
-	// Content is the start of that file. Without a file it has only the type of the last download.
+	// Content is the start of that file. If there is no such file, only Content.Type is set, to the
+	// type of the last download.
 	Content
 }
 
@@ -69,7 +71,8 @@ func Judge(spec *request.Spec, response Content, previous *Previous) (Verdict, *
 		return NeedsPrevious, nil
 	}
 	if isHTML(previous.Head, true) {
-		// A page that replaces a page loses nothing, but is as unexpected as the first page was.
+		// Replacing a web page with another loses nothing, so judge the response as if there were
+		// no previous version.
 		previous = &Previous{}
 	}
 	reason := objection(spec, labeled, previous)
@@ -115,7 +118,8 @@ type kind int
 const (
 	kindUnknown kind = iota
 	kindHTML
-	// kindText is a format that may contain HTML, kindBinary a format that never starts with HTML.
+	// kindText is a format that may contain HTML. kindBinary is a format that never starts with
+	// HTML.
 	kindText
 	kindBinary
 )

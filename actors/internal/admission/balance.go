@@ -26,11 +26,12 @@ const (
 	// shard that has not moved after moveTimeout resumes on this node.
 	settleTime  = time.Second
 	moveTimeout = 10 * time.Second
-	// A shard that this node has borrowed stays for minStay, or for minStayRunning if that would
-	// interrupt a job.
+	// A borrowed shard, which the hash proposes for a different node, stays on this node for at
+	// least minStay, or for minStayRunning if moving it would interrupt a job.
 	minStay        = 5 * time.Second
 	minStayRunning = 30 * time.Second
-	// returnAfter is how long a borrowed shard stays without work.
+	// returnAfter is how long a borrowed shard may be idle before it is returned to the node that
+	// the hash proposes.
 	returnAfter = 30 * time.Second
 )
 
@@ -66,7 +67,7 @@ type Gift struct {
 type (
 	// Place asks which node should get a new job. The response is Placed.
 	Place struct{}
-	// Placed has no node if the loads are not known.
+	// Placed is the response to Place. Node is "" if the loads are not known.
 	Placed struct{ Node string }
 	// giftsRefused has the result of Balancing.Give.
 	giftsRefused struct{ shards []int }
@@ -76,7 +77,8 @@ type (
 type balancer struct {
 	// freed has the slots that were freed in each of the last ticks.
 	freed [turnoverTicks]freedSlots
-	// intent has the loads of the last tick if they called for a move, and is nil otherwise.
+	// intent holds the nodes' loads from the last tick if those loads called for a move. Otherwise
+	// it is nil.
 	intent map[string]placement.Load
 	// leaving are the shards that were given away and are still here, with their deadlines.
 	leaving map[int]time.Time
@@ -139,9 +141,10 @@ func (s *slots) hurryLeases(ctx actor.Context, loads map[string]placement.Load) 
 	}
 }
 
-// decide returns the moves to make now. Two consecutive ticks must call for a move, and no plan
-// starts while any node is moving shards. A started plan is completed with the earlier loads, so
-// that nodes that planned together also move together.
+// decide returns the moves to start now. A move must be called for in two consecutive ticks, and
+// planning does not begin while any node is moving shards. If a node starts moving between the two
+// ticks, its load from the first tick is used, so that nodes that planned together also move
+// together.
 func (b *balancer) decide(self string, own placement.Load, loads map[string]placement.Load, work []placement.Work) []placement.Move {
 	before := b.intent
 	b.intent = nil
@@ -224,8 +227,8 @@ func (b *balancer) mayMove(w placement.Work, now time.Time) bool {
 	return st == nil || now.Sub(st.arrived) >= minStayRunning || w.Running == 0 && now.Sub(st.arrived) >= minStay
 }
 
-// returns moves idle borrowed shards to the nodes that the hash proposes. It includes shards that
-// would be due soon, which saves writes.
+// returns lists the moves that give idle borrowed shards back to the nodes that the hash proposes.
+// Once one shard is due, shards that would be due soon are included too, which saves writes.
 func (s *slots) returns(now time.Time) (moves []placement.Move) {
 	due := false
 	for shard, st := range s.balancer.borrowed {

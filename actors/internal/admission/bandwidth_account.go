@@ -35,7 +35,7 @@ const (
 	idleTimeout = 30 * time.Second
 )
 
-// count uses n bytes, and reports whether more should be reserved.
+// count subtracts n bytes from the reservation, and reports whether more should be reserved.
 func (a *bandwidthAccount) count(n int) (low bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -79,12 +79,12 @@ func (a *bandwidthAccount) adjustment(b link.Budget, start time.Time, used int64
 		return 0
 	}
 	a.adaptReservation(b.Bytes - used)
-	// Bytes that were moved without a reservation count in any case.
+	// Always charge the budget for bytes that were moved without a reservation.
 	return max(-a.reserved, min(a.reservation-a.reserved, b.Bytes-used))
 }
 
-// update applies a new shared state and a reservation, and reports whether the link was opened or
-// closed.
+// update stores the link's new shared state and adds n bytes to the reservation. It reports whether
+// the link was opened or closed.
 func (a *bandwidthAccount) update(n int64, shared link.Shared) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -39,7 +39,7 @@ func (f *limiter) count(n int64) {
 }
 
 // refill adds tokens for the elapsed time, and returns how long to wait before more bytes may be
-// moved. Unused tokens are kept for the time burst.
+// moved. The bucket holds at most the tokens that accumulate during the duration saved.
 func (f *limiter) refill(now time.Time, rate int64, saved time.Duration) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -27,11 +27,12 @@ type LinkSharing struct {
 func (l *Links) Share(s LinkSharing) { l.sharing.Store(&s) }
 
 const (
-	// bandwidthAskTimeout is the timeout of one request. After an error a node uses its part of the rate
-	// without asking, for fallbackTime.
+	// bandwidthAskTimeout is the timeout of one request to the granting node. After a request has
+	// failed, a node uses its own fraction of the rate for fallbackTime, without sending requests.
 	bandwidthAskTimeout = 2 * time.Second
 	fallbackTime        = 500 * time.Millisecond
-	// grantBurst is the burst for the bytes of all nodes.
+	// grantBurst is how long the granting node keeps unused tokens for the bytes that it grants to
+	// all nodes.
 	grantBurst = 200 * time.Millisecond
 )
 

@@ -87,10 +87,11 @@ func TestNodesShareALink(t *testing.T) {
 					least, most = min(least, sums[i]-sums[i-100]), max(most, sums[i]-sums[i-100])
 				}
 				t.Logf("%.2f to %.2f", float64(least)/rate/10, float64(most)/rate/10)
-				// Until both nodes have noticed the crash, one may use its half of the rate for
-				// fallbackTime while the other grants the whole rate, which adds 2.5 % over ten
-				// seconds. The new account starts with a full burst, which adds 2 %. Each node
-				// keeps a block in reserve, which adds 1 %, as do the bytes of the crashed node.
+				// The total may exceed the rate for these reasons. Until both nodes have noticed
+				// the crash, one may use its half of the rate for fallbackTime while the other
+				// grants the whole rate (2.5 % over ten seconds). The new account starts with a
+				// full burst (2 %). Each node keeps a block in reserve (1 %). The bytes of the
+				// crashed node add another 1 %.
 				if least < 10*rate*tt.least/100 || most > 10*rate*110/100 {
 					t.Errorf("%d to %d bytes in ten seconds, want %d", least, most, 10*rate)
 				}

@@ -12,8 +12,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// The transfers of one command can have a total rate. It works as a link that only these transfers
-// use. The name of that link contains its schedule, so any node can grant its bytes.
+// The transfers of one command can share a combined rate limit, called a total rate. It is
+// implemented as a link that only these transfers use. The link's name encodes its schedule, so any
+// node can act as the granting node for it.
 
 const (
 	// totalPrefix begins the name of a total rate. The names of configured links have no space.

@@ -9,7 +9,8 @@ import (
 // or the connections to a host.
 type claim struct {
 	name string
-	// weight and demand are at least 1; demand includes the part of inUse that the namespace needs.
+	// weight and demand are at least 1. demand is how many units the namespace needs in total,
+	// including needed units that are already counted in inUse.
 	weight, demand, inUse int
 	// share is set by divide.
 	share float64
@@ -41,7 +42,8 @@ func divide(total int, claims []claim) (spare float64) {
 	return spare
 }
 
-// below reports whether the namespace lacks a whole unit of its share, or has nothing at all.
+// below reports whether the namespace uses at least one whole unit less than its share, or uses
+// nothing at all.
 func (c claim) below() bool { return c.inUse < max(1, whole(c.share)) }
 
 // excess returns by how much the namespace exceeds its share.

@@ -19,10 +19,10 @@ type coordinator struct {
 
 // demand is a node's need for connections to one host, or for a part of a quota.
 type demand struct {
-	// host is a quotaKey if quota is set.
+	// host is the name of the host or, if quota is set, a key from quotaKey.
 	host string
-	// jobs is the number of running and waiting jobs; connections is how many connections they
-	// have, or may open before the response arrives.
+	// jobs is the number of running and waiting jobs. connections is how many connections these
+	// jobs have open, or may open before the coordinator responds.
 	jobs, connections int
 	// busy is the time until which the host asked this node to send no requests.
 	busy time.Time
@@ -37,7 +37,8 @@ type lease struct {
 	host        string
 	connections int
 	busy        time.Time
-	// surplus are the namespaces that have more than their share, while another has less.
+	// surplus lists the namespaces that use more than their share while another namespace uses less
+	// than its own.
 	surplus []string
 }
 

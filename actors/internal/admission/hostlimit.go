@@ -20,8 +20,8 @@ const (
 
 // hostLimit has the leases of connections to one host. It has no clock: callers pass the time.
 type hostLimit struct {
-	// since is when the first demand arrived. Leases of an earlier coordinator are not known, but
-	// have expired after leaseTTL.
+	// since is when the first demand arrived. Leases that an earlier coordinator granted are
+	// unknown here, but they have all expired leaseTTL after this time.
 	since time.Time
 	nodes map[string]*nodeUse
 	// busy is the time until which the host asked for no requests.
@@ -72,7 +72,8 @@ func (l *hostLimit) lease(node string, d demand, limit, nodes int, now time.Time
 	if now.Sub(l.since) < leaseTTL {
 		out.connections = min(out.connections, staticShare(limit, nodes))
 	}
-	// Open connections are not closed, so no other node may use them.
+	// A smaller lease does not close the node's open connections, so they stay unavailable to other
+	// nodes.
 	use.connections = max(out.connections, d.connections)
 	return out
 }
@@ -109,12 +110,12 @@ func (l *hostLimit) weightedShare(node string, limit int, claims []claim) (conne
 	return max(1, whole(share*float64(limit)/claimed)), surplus
 }
 
-// quotaTurn is how long the same nodes get the remainder when a quota is divided.
+// quotaTurn is how long the same nodes keep the leftover slots when a quota does not divide evenly.
 const quotaTurn = 10 * time.Second
 
-// quotaShare divides a quota without a remainder. Each node gets one slot, and the remaining slots
-// are divided in proportion to the nodes' other jobs. If there are too few slots for that, the
-// nodes take turns.
+// quotaShare returns a node's part of a quota; the parts of all nodes add up to the quota. Each
+// node gets one slot, and the remaining slots are divided in proportion to the nodes' other jobs.
+// If there are too few slots for that, the nodes take turns.
 func (l *hostLimit) quotaShare(node string, quota, nodes int, now time.Time) int {
 	total := 0
 	for _, use := range l.nodes {

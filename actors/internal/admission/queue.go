@@ -46,10 +46,12 @@ func (q *queue) reorder(g *grant, granted bool) {
 	}
 }
 
-// The precedence of namespaces, by what they have in use compared with their share.
+// These constants rank namespaces by their usage compared with their share. A lower value takes
+// precedence.
 const (
-	// lacksWhole means that one more unit keeps the namespace within its share, or that the
-	// namespace has nothing and is new or overdue.
+	// lacksWhole means that the namespace would still be within its share after getting one more
+	// unit. It also applies to a namespace that uses nothing, and either has never had a slot or is
+	// overdue (see tenant.overdue).
 	lacksWhole = iota
 	// lacksFraction means that the namespace is below its share, but one more unit would exceed it.
 	lacksFraction

@@ -6,21 +6,23 @@ import (
 	"godwit/transfer/request"
 )
 
-// The levels at which the slots of a namespace are shared, from the top.
+// The slots of a namespace are shared first among transfer groups, and then, within each group,
+// among hosts. These constants number those levels.
 const (
 	groupLevel = iota
 	hostLevel
 	levels
 )
 
-// path is the position of a job in a queue.
+// path is the position of a job in a queue: its transfer group and its host.
 type path [levels]string
 
 func (r *Request) path() path { return path{groupLevel: r.Group, hostLevel: r.Host} }
 
 func (r *Request) high() bool { return r.Priority == request.PriorityHigh }
 
-// account identifies the jobs whose paths are the same down to a level.
+// account identifies a set of jobs whose slots are counted together: all jobs of a group, or a
+// group's jobs for one host.
 type account struct {
 	level int
 	path  path
@@ -66,15 +68,15 @@ type groupQueue struct {
 
 // branch has the waiting jobs of an account.
 type branch struct {
-	// inUse is copied from usage. served makes branches take turns: a new branch comes last, except
-	// for the branch that got the latest slot. served is 0 below the level of groups, where age
-	// decides.
+	// inUse is the branch's number of slots, copied from usage. served breaks ties, so that groups
+	// take turns: a new branch sorts after all others except the branch that got the latest slot.
+	// Branches for hosts have a served of 0 and are ordered by age instead.
 	inUse  int
 	served uint64
 	// first is the job that is next in this branch.
 	first *waiter
-	// A branch has children, or jobs at the lowest level. index is its position in the order of
-	// its parent.
+	// A branch at the lowest level holds jobs; any other branch holds children. index is the
+	// branch's position in its parent's heap.
 	children map[string]*branch
 	order    branches
 	jobs     waiters
@@ -116,7 +118,8 @@ func (q *groupQueue) remove(e *waiter) {
 	q.edit(q.tree(e), e.request.path(), 0, func(leaf *branch) { heap.Remove(&leaf.jobs, e.index) })
 }
 
-// edit changes the jobs at the end of a path, and restores the order on the way back.
+// edit calls change on the leaf branch for path p, and then restores the heap order of each branch
+// above that leaf.
 func (q *groupQueue) edit(b *branch, p path, level int, change func(leaf *branch)) {
 	if level == levels {
 		change(b)
@@ -179,12 +182,13 @@ func (b *branch) setFirst() {
 	}
 }
 
-// groupsExamined is how many groups at the front of the queue next searches for a group without a
-// slot.
+// groupsExamined is how many groups at the front of the queue [groupQueue.next] examines when it
+// looks for a group without a slot.
 const groupsExamined = 32
 
-// next returns the next job of a non-empty queue. High-priority jobs come first, but if they are
-// dominant, a group without any slot gets a slot for a job of default priority.
+// next returns the next job of a non-empty queue. High-priority jobs come first, with one
+// exception: if dominant is set (see [scheduler.highDominates]), a group without any slot gets a
+// slot for a job of default priority.
 func (q *groupQueue) next(dominant bool) *waiter {
 	e := q.high.first
 	switch {

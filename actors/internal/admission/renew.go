@@ -17,7 +17,8 @@ import (
 type (
 	// renewalDue is sent when leases must be renewed.
 	renewalDue struct{}
-	// answered has the leases from a coordinator on another node, none if it could not be reached.
+	// answered carries the leases granted by a coordinator on another node. It has no leases if
+	// that node could not be reached.
 	answered struct {
 		node   string
 		leases []lease

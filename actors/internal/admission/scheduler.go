@@ -34,24 +34,26 @@ type scheduler struct {
 	unneeded []string
 	// quotaDemands are the demands for quotas to send now.
 	quotaDemands []demand
-	// waiting has the jobs that wait for a slot, blocked those that wait for their host, delayed
-	// those whose time has not come, and held those whose shard is moving.
+	// Jobs that are not running are in one of four places: waiting if they need a slot, blocked if
+	// they wait for their host, delayed if their start time is in the future, and held if their
+	// shard is moving.
 	waiting *queue
 	blocked map[string]*queue
 	delayed *waiters
 	held    map[int]*waiters
 	byID    map[string]*waiter
 	running map[string]*grant
-	// perHost, queued and connections count, for each host, the running jobs, the jobs that wait
-	// for a slot or a connection, and the connections that running jobs may have open.
+	// These maps are keyed by host. perHost counts the running jobs, queued counts the jobs that
+	// wait for a slot or a connection, and connections counts the connections that running jobs may
+	// have open.
 	perHost, queued, connections map[string]int
 	// queuedIn counts the queued jobs by shard.
 	queuedIn map[int]int
 	// busy has the time until which each host asked for no requests.
 	busy map[string]time.Time
-	// pending counts, by host, the running jobs that have no response yet; silent is how many of
-	// these jobs have lent their slots. The jobs of overdrawn hosts are blocked because they may
-	// not borrow a slot.
+	// pending counts, by host, the running jobs that have no response yet. silent is how many of
+	// these jobs have waited so long that their slots are lent to other jobs. overdrawn has the
+	// hosts whose jobs are blocked because they may not borrow such a slot.
 	pending   map[string]int
 	silent    int
 	overdrawn map[string]bool
@@ -80,9 +82,9 @@ type waiter struct {
 type hostLease struct {
 	connections int
 	expires     time.Time
-	// surplus are the namespaces that have more than their share in the whole cluster, while
-	// another has less. exceededSince is when this node, in that situation, began to run more jobs
-	// than the lease allows.
+	// surplus lists the namespaces that use more than their share across the cluster while another
+	// namespace uses less than its own. exceededSince is when this node began to run more jobs than
+	// the lease allows while there was such a surplus.
 	surplus       []string
 	exceededSince time.Time
 }
@@ -123,7 +125,7 @@ func (s *scheduler) askedBy(id string, requester *actor.PID) bool {
 func (s *scheduler) remove(id string) bool {
 	if e, ok := s.byID[id]; ok {
 		s.drop(e)
-		// Another job may use the connection for which this job was unblocked.
+		// This job was unblocked to use a free connection. Offer that connection to another job.
 		s.unblock(e.request.Host, time.Now())
 		s.unneeded = append(s.unneeded, e.request.Host)
 		s.leave(e.tenant)
@@ -353,7 +355,8 @@ func (w *waiter) before(o *waiter) bool {
 
 func byTime(w, o *waiter) bool { return w.request.NotBefore.Before(o.request.NotBefore) }
 
-// startedBonus is larger than the difference between the ranks of low and default priority.
+// startedBonus is the head start in rank for a job that was started before. It is larger than the
+// difference between the ranks of low and default priority.
 const startedBonus = time.Hour
 
 func (w *waiter) rank() time.Time {

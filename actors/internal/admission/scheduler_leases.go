@@ -100,8 +100,8 @@ func (s *scheduler) addWaiting(out *[]demand, host string, now time.Time) {
 	}
 }
 
-// returnLease adds a demand for no connections if there is a lease that no job needs: other nodes
-// may wait for it.
+// returnLease gives back a lease that no job needs, by adding a demand for zero connections. Other
+// nodes may be waiting for those connections.
 func (s *scheduler) returnLease(out *[]demand, host string, now time.Time) {
 	_, leased := s.leases[host]
 	_, asked := s.asked[host]

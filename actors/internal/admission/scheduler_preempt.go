@@ -75,7 +75,8 @@ func (s *scheduler) preempt(now time.Time) (victims []*grant) {
 	}
 	for host, blocked := range s.blocked {
 		for t, q := range blocked.of {
-			// Jobs with several connections close some without being stopped.
+			// Preempt only if the number of jobs alone reaches the host's limit. Otherwise jobs
+			// with several connections can close some without being stopped.
 			if overdue(q) && s.perHost[host] >= s.limit(host, now) {
 				add(t, host)
 			}
@@ -95,8 +96,8 @@ func (s *scheduler) fullHost(e *waiter, now time.Time) string {
 // shortfall is a resource of which a namespace has less than its share.
 type shortfall struct {
 	tenant *tenant
-	// host is the host whose connections are lacking. It is "" if slots are lacking, unless the
-	// next job needs a connection too.
+	// host is the host whose connections the namespace lacks. If the namespace lacks slots, host is
+	// "", unless its next job also lacks a connection.
 	host string
 	// claims has the claims of all namespaces, with the number of their running jobs as inUse.
 	claims []claim
@@ -119,7 +120,8 @@ func (s *scheduler) reclaim(now time.Time) (victims []*grant) {
 			victims = append(victims, s.borrower(f, now)...)
 		}
 	}
-	// A namespace that waits on another node gets the connections that exceed this node's lease.
+	// If this node runs more jobs than its lease allows, stop a job, so that a namespace that waits
+	// on another node gets the connection.
 	for host, jobs := range s.perHost {
 		l := s.leases[host]
 		if !l.exceededSince.IsZero() && now.Sub(l.exceededSince) >= reclaimAfter && l.expires.After(now) && jobs > l.connections && !s.stopping(host, now) {

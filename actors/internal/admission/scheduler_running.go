@@ -11,7 +11,8 @@ const (
 	// A host borrows no slot while maxPending of its jobs have no response, so that a second
 	// unresponsive host takes only a few slots.
 	maxPending = 4
-	// minLendable is how many slots may be lent on a node that has fewer slots than that.
+	// minLendable is the lower bound of the limit on lent slots: a node may lend as many slots as
+	// it has, or minLendable if that is more.
 	minLendable = 32
 )
 

@@ -16,15 +16,15 @@ type grant struct {
 	// silent means that the job's slot is lent.
 	responded, silent bool
 	progress          Progress
-	// announced is the last message about how many connections the job may open; open is how many
-	// it may still have.
+	// announced is the last message that told the job how many connections it may open. open is how
+	// many connections the job may still have open.
 	announced *ConnectionsChanged
 	open      int
 	// wanted is how many connections the job could use.
 	wanted int
 	// preempted is when the job was last asked to release its slot.
 	preempted time.Time
-	// idle: the job has a slot, but needs no connection to its host at the moment.
+	// idle means that the job has a slot, but needs no connection to its host at the moment.
 	idle bool
 }
 
@@ -71,9 +71,9 @@ func (s *scheduler) leaveHost(g *grant) {
 	s.unneeded = append(s.unneeded, g.Host)
 }
 
-// usable returns how many connections to a host the jobs divide among themselves. If jobs wait for
-// a slot that a job of a different host may free, one connection stays unused; otherwise that slot
-// would always go to other hosts.
+// usable returns how many connections to a host its running jobs may divide among themselves. One
+// connection is kept free if the host has jobs that wait for a slot and a job of a different host
+// may free one. Without a free connection, that slot would always go to other hosts.
 func (s *scheduler) usable(host string, now time.Time) int {
 	limit := s.limit(host, now)
 	if !s.hasSlot() && s.queued[host] > 0 && s.perHost[host] < len(s.running) {
@@ -85,8 +85,9 @@ func (s *scheduler) usable(host string, now time.Time) int {
 // freeSlots returns how many more jobs may get a slot.
 func (s *scheduler) freeSlots() int { return max(0, s.slots-len(s.running)+s.silent) }
 
-// share returns how many connections each job of a namespace may open to a host: the namespace's part,
-// divided among its running jobs and those that only wait for a connection.
+// share returns how many connections each job of a namespace may open to a host. The namespace's
+// part of the connections is divided among its running jobs and its jobs that wait only for a
+// connection.
 func (s *scheduler) share(t *tenant, host string, now time.Time) int {
 	jobs, part := t.hosts[host].jobs, s.usable(host, now)
 	if q := s.blocked[host]; q != nil {
@@ -120,8 +121,8 @@ func (s *scheduler) partOf(t *tenant, host string, connections int) int {
 	return 0
 }
 
-// hostClaims returns the claims to the connections to a host. waiting returns how many waiting jobs
-// of a namespace count.
+// hostClaims returns each namespace's claim to the connections to a host. The function waiting
+// returns how many of a namespace's waiting jobs to include in its demand.
 func (s *scheduler) hostClaims(host string, waiting func(*tenant) int) (claims []claim) {
 	for _, t := range s.tenants {
 		if use, ok := t.hosts[host]; ok {

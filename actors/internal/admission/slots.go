@@ -35,8 +35,8 @@ type slots struct {
 	scope       *owner.Scope
 	scheduler   *scheduler
 	coordinator *coordinator
-	// requested has the nodes that have not responded yet, each with the demands to send next, by
-	// host.
+	// requested has an entry for each node that has not yet responded to a lease request. The entry
+	// holds the demands to send to that node next, by host.
 	requested map[string]map[string]demand
 	// next is the timer for the next delayed job, and renewal is the timer for leases. Each is nil
 	// if not set.
@@ -92,7 +92,7 @@ type (
 	}
 	// ConnectionsClosed reports that a job has closed the connections above the limit.
 	ConnectionsClosed struct{ Change *ConnectionsChanged }
-	// NeedsHost sets whether a running job needs connections to its host, as all do at first.
+	// NeedsHost sets whether a running job needs connections to its host. Initially every job does.
 	NeedsHost struct {
 		ID    string
 		Needs bool
@@ -103,8 +103,8 @@ type (
 		Priority request.Priority
 		// Size and Remaining are in bytes; Size is negative if it is not known.
 		Size, Remaining int64
-		// Resumable: the job can be stopped and resumed without loss. Left is then an estimate of
-		// the time that it still needs.
+		// Resumable means that the job can be stopped and resumed without loss. If it is set, Left
+		// is an estimate of the job's remaining time.
 		Resumable bool
 		Left      time.Duration
 		// Connections is how many connections the job could use; 0 means 1.
@@ -126,7 +126,7 @@ type (
 	Reset struct{}
 	// Explain asks why a job waits. The response is Explanation.
 	Explain struct{ ID string }
-	// Explanation has no text for a job that does not wait.
+	// Explanation is the response to Explain. Text is empty if the job is not waiting.
 	Explanation struct{ Text string }
 	// LeaseRequest has another node's demands for hosts that this node coordinates. The response is
 	// a *clusterpb.HostLimitResult.

@@ -28,7 +28,7 @@ type tenant struct {
 	// of admit.
 	recent  float64
 	sampled int
-	// served: a job has received a slot.
+	// served means that a job of this namespace has received a slot.
 	served bool
 	// belowSince is when the namespace fell below its share, or zero. overdue means that this was
 	// at least reclaimAfter ago.
@@ -68,7 +68,8 @@ func (s *scheduler) leave(t *tenant) {
 }
 
 // serve notes that a job of a namespace has received a slot. A new namespace starts with the lowest
-// recent usage of any namespace, so that it has nothing to catch up on.
+// recent usage of any namespace, so that it gets no extra slots to make up for the time before it
+// arrived.
 func (s *scheduler) serve(t *tenant) {
 	t.sampled++
 	if t.served {
@@ -119,8 +120,9 @@ func (t *tenant) countHost(host string, add hostUse) {
 	}
 }
 
-// whyBehind returns the end of an explanation for a contested resource. own is how many units the
-// namespace has in use, and all is the total. The text names no other namespace.
+// whyBehind returns a suffix for the explanation of why a job waits, or "" if no other namespace
+// uses the resource. own is how many units the namespace has in use, and all is the total. The text
+// names no other namespace.
 func (t *tenant) whyBehind(own, all int) string {
 	if own >= all {
 		return ""

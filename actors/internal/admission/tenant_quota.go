@@ -21,7 +21,8 @@ type quota struct {
 	wasCapped bool
 }
 
-// quotaPrefix begins the key of a quota among the hosts of a coordinator. No host has a slash.
+// quotaPrefix begins the key under which a coordinator stores a quota alongside its hosts. The keys
+// cannot collide, because no host name contains a slash.
 const quotaPrefix = "namespace/"
 
 func quotaKey(name string) string { return quotaPrefix + name }

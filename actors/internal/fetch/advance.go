@@ -14,8 +14,9 @@ func (s *session) onAdvance(m advance) {
 	s.reply(m, next, ok)
 }
 
-// release resumes held workers: all of them, or only those that no longer need to wait. They read
-// the parts that another worker was refused from their own open responses.
+// release resumes the workers in s.held. Unless all is set, a worker stays held while the worker
+// that has the following part still waits for a response. If the server refused that other worker,
+// the resumed worker reads the parts from its own open response.
 func (s *session) release(all bool) {
 	held := s.held
 	s.held = nil
@@ -28,8 +29,9 @@ func (s *session) release(all bool) {
 	}
 }
 
-// working counts the workers that have a response from the server. The other workers may still be
-// refused, so no counted worker retires in their favor.
+// working counts the workers that have a response from the server. The other workers are not
+// counted because the server may still refuse them, and a working connection must not be closed to
+// make room for them.
 func (s *session) working() int {
 	n := 0
 	for _, w := range s.workers {

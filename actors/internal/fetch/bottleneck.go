@@ -77,14 +77,16 @@ type BottleneckReport struct {
 	PerSecond   int64
 	Connections int
 	Limit       Bottleneck
-	// Link names the link that is the limit, "" for the rate of the whole node.
+	// Link is the name of the link that limits the transfer, or "" if the node's own rate limit
+	// does.
 	Link string
-	// Leader is the id of the transfer that fetches the bytes, "" for the transfer itself.
+	// Leader is the id of the transfer whose bytes this transfer copies, or "" if this transfer
+	// fetches them itself.
 	Leader string
 }
 
-// Report summarizes the samples of a transfer. most is the transfer's connection limit, 0 for none.
-// The connections go to the source or, if upload is set, to the destination.
+// Report summarizes the samples of a transfer. most is the transfer's connection limit, or 0 for
+// none. upload means that the connections go to the destination instead of the source.
 func (r *RecentSamples) Report(most int, upload bool) BottleneckReport {
 	out := BottleneckReport{Connections: r.last.Connections}
 	if r.seconds > 0 {

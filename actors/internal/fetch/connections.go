@@ -11,7 +11,8 @@ import (
 
 // The number of connections, and the first part of each.
 
-// startFirst uses the open response if it starts at missing bytes.
+// startFirst starts the first worker. The worker uses the run's open response if that response
+// starts where a part's missing bytes start.
 func (s *session) startFirst() {
 	if resp := s.run.Take(); resp != nil {
 		s.page = remote.IsPage(resp.ContentType)
@@ -116,7 +117,8 @@ func (s *session) stopNewest() {
 // target returns how many connections there should be.
 func (s *session) target() int { return s.withinShare(s.tuner.Target()) }
 
-// withinShare limits n to the transfer's share of connections, without those of direct readers.
+// withinShare limits n to the transfer's share of connections, minus the connections that direct
+// readers use.
 func (s *session) withinShare(n int) int {
 	s.run.Connected(len(s.workers) + 1)
 	if s.follows() != nil {

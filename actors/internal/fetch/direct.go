@@ -12,12 +12,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// Unpublished objects in an object store cannot be read. There, readers get the bytes from the
-// origin, each by its own connection, and these bytes are fetched twice.
+// An object store cannot read an object before it is published. So readers of a download to such a
+// store get the bytes directly from the origin, each over its own connection, and these bytes are
+// fetched twice.
 
 const (
-	// minRequest is the smallest number of bytes per request. It limits what is fetched for a
-	// reader that leaves.
+	// minRequest is the smallest number of bytes per request. It limits how many bytes are fetched
+	// needlessly when a reader leaves.
 	minRequest = 1 << 20
 	// chunkSize is the largest number of bytes per read, chunksAhead how many chunks are buffered
 	// for a reader.
@@ -41,7 +42,8 @@ type directReader struct {
 	timer *time.Timer
 
 	mu sync.Mutex // held by the call that reads
-	// chunks has the content from byte next on, until it is closed; stop cancels the request.
+	// chunks delivers the content starting at offset next, until the channel is closed. stop
+	// cancels the request.
 	chunks <-chan chunk
 	next   int64
 	stop   context.CancelFunc
@@ -54,9 +56,10 @@ type chunk struct {
 	err  *errcode.Error
 }
 
-// ReadDirect reads the bytes at the requested offset from the origin; they belong to gen. data is
-// empty if no bytes arrived before the context ended. gen is nil if the transfer is not fetched
-// here, or if its store is readable; see [Readers.Await].
+// ReadDirect reads the bytes at the requested offset from the origin, and returns them with the
+// generation that they belong to. data is empty if no bytes arrived before the context ended. gen
+// is nil if this node is not fetching the transfer, or if the transfer's store is readable, in
+// which case [Readers.Await] applies.
 func (r *Readers) ReadDirect(ctx context.Context, id string, w ReadRequest) (data []byte, gen *transfer.Generation) {
 	s := r.session(id)
 	if s == nil || !s.buffered {

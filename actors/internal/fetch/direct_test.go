@@ -47,7 +47,8 @@ func (r *rig) readDirect(t *testing.T, offset, size int64) (first time.Duration)
 }
 
 // TestReadDirect seeks in a download whose store cannot be read. After each seek, the first byte
-// takes as long as at the origin, and fetching for readers costs the download only time.
+// must arrive as fast as it would from the origin. The readers' requests may slow the download, but
+// must not affect it otherwise.
 func TestReadDirect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := hidden(800)

@@ -25,7 +25,8 @@ import (
 
 const partSize = 64 << 10
 
-// rig is one session in virtual time, and all that it has reported.
+// rig is a test fixture that runs one session in virtual time and records everything that the
+// session reports.
 type rig struct {
 	source  *actorstest.Source
 	objects *actorstest.Objects
@@ -401,8 +402,8 @@ func TestStop(t *testing.T) {
 }
 
 // TestInterruptionsCostNoBytes stops a slow session repeatedly and checks that nothing is fetched
-// twice. At any moment, as after a kill, the store lags behind the received bytes by half a second
-// of each connection.
+// twice. It also checks what a kill would lose: at any moment, the store lags behind the received
+// bytes by half a second's worth of data per connection.
 func TestInterruptionsCostNoBytes(t *testing.T) {
 	for _, connections := range []int{1, 4} {
 		t.Run(fmt.Sprint(connections), func(t *testing.T) {

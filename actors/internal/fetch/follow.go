@@ -15,8 +15,9 @@ type Follower interface {
 	Leader() string
 	// Has reports whether the byte at an offset can be copied now.
 	Has(offset int64) bool
-	// Await waits a short time for the byte at an offset, while the transfer holds no memory. It
-	// returns false if other bytes arrived first, or none.
+	// Await waits a short time for the byte at an offset to become available; the transfer holds no
+	// memory during the wait. It returns false if other bytes arrived first, or if no bytes
+	// arrived.
 	Await(ctx context.Context, offset int64) bool
 }
 
@@ -45,7 +46,8 @@ func (s *session) takeOffered(worker int) (part int, ok bool) {
 	return 0, false
 }
 
-// isOffered reports whether some parts can be copied now while the given part cannot.
+// isOffered reports whether the part numbered instead cannot be copied from the leader yet, but
+// some other part can.
 func (s *session) isOffered(instead int) bool {
 	f := s.follows()
 	if f == nil || s.Hash || s.offers(f, instead) {

@@ -22,7 +22,7 @@ type Prefixed struct {
 	backend.Backend
 	Store storage.ObjectStore
 	Name  string
-	// HasChecksum: a declared checksum will be checked in the end.
+	// HasChecksum means that the content will be verified against an expected checksum at the end.
 	HasChecksum bool
 	// Owned means that the result replaces the stored bytes, and must therefore begin with them.
 	Owned bool
@@ -31,8 +31,8 @@ type Prefixed struct {
 	// whole content.
 	size   int64
 	answer backend.Response
-	// single: two responses may have different versions, so one response must both confirm the stored
-	// bytes and deliver the rest.
+	// single means that two responses may have different versions, so one response must both
+	// confirm the stored bytes and deliver the rest.
 	single bool
 }
 

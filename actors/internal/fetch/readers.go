@@ -91,7 +91,8 @@ const (
 	maxReaders = 8
 	// readerTimeout is how long a request stays valid unless it is repeated.
 	readerTimeout = 10 * time.Second
-	// spareConnections are for readers while other connections are stopping.
+	// spareConnections is how many extra connections may be opened for readers while other
+	// connections are still stopping.
 	spareConnections = 2
 	// maxReadable is about how many bytes are returned as readable at a time.
 	maxReadable = 4 << 20

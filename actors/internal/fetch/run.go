@@ -10,8 +10,8 @@ import (
 	"godwit/storage/backend"
 )
 
-// Run is the work that a transfer does between two halts. Stop cancels its context, and Wait
-// returns when all its work has ended.
+// Run is one uninterrupted period of work on a transfer, from when the work starts until it is
+// halted. Stop cancels the run's context, and Wait returns when all its work has ended.
 type Run struct {
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -23,14 +23,15 @@ type Run struct {
 	// which a sync.WaitGroup does not allow.
 	working int
 	idle    chan struct{}
-	// connected is the number of connections; closed, if not nil, is called when that number is
-	// within the share.
+	// connected is the number of connections. closed, if not nil, is called once that number no
+	// longer exceeds share.
 	connected int
 	closed    func()
 	recent    RecentSamples
 
-	// wire counts the received or sent bytes that TakeOnWire has not returned yet, flight counts
-	// the bytes not yet stored or confirmed, and ever counts all bytes.
+	// These fields count received or sent bytes. wire counts the bytes that TakeOnWire has not
+	// returned yet, flight counts the bytes that are not yet stored or confirmed, and ever counts
+	// all bytes.
 	wire, flight, ever atomic.Int64
 	// atSource, atLimiter and onPath count connections that wait for the source, the limiter and
 	// the path.
@@ -39,11 +40,12 @@ type Run struct {
 	latency atomic.Int64
 	// share is how many connections the transfer may open, 0 for no limit.
 	share atomic.Int32
-	// finishing: running parts are finished, and nothing new starts.
+	// finishing means that the parts in flight are being finished, and no new work starts.
 	finishing atomic.Bool
 
 	limiter *rate.Limiter
-	// limiterTurn is held while waiting for the limiter with bytes that no reader waits for.
+	// limiterTurn is a lock. A connection holds it while waiting for the rate limiter, unless a
+	// reader needs the connection's bytes.
 	limiterTurn chan struct{}
 	// path is the network path, nil for no limit.
 	path Path
@@ -63,8 +65,8 @@ type Path interface {
 // not apply to bytes that are already waiting.
 const minBurst = 4 << 10
 
-// restShare divides the burst for bytes that no reader waits for, so that a waiting reader gets
-// nearly the whole rate.
+// restShare is the divisor that shrinks the burst for bytes that no reader is waiting for, so that
+// a waiting reader gets nearly the whole rate.
 const restShare = 8
 
 // NewRun returns a run that ends with the parent context at the latest.
@@ -140,8 +142,8 @@ func (r *Run) Stop() {
 	}
 }
 
-// Finish prevents new parts from starting. Parts in flight are stored incomplete if the store can
-// resume them, and otherwise once they are complete. Wait then returns.
+// Finish prevents new parts from starting. If the store can resume parts, the parts in flight are
+// stored as they are; otherwise they are completed first. Wait returns once they are stored.
 func (r *Run) Finish() { r.finishing.Store(true) }
 
 // Finishing reports whether nothing new may start.
@@ -158,7 +160,8 @@ func (r *Run) Sent(n int) error {
 // ChunkSize returns how many of n bytes to send at once, so that the rate is even.
 func (r *Run) ChunkSize(n int) int { return r.step(n, true) }
 
-// step is like ChunkSize if a reader waits for the bytes, and returns a smaller size otherwise.
+// step is like ChunkSize, but returns a smaller size unless wanted is set, which means that a
+// reader is waiting for the bytes.
 func (r *Run) step(n int, wanted bool) int {
 	if r.path != nil {
 		n = r.path.ChunkSize(n)

@@ -56,11 +56,13 @@ type Config struct {
 	Report func(transfer.Event)
 	// StoreFailed returns the event for an error of the store.
 	StoreFailed func(error) transfer.Event
-	// Received and Refetched count bytes; the reason is "retry" or "seek".
+	// Received and Refetched are called to count bytes. The reason passed to Refetched is "retry"
+	// or "seek".
 	Received  func(n int64)
 	Refetched func(reason string, n int64)
-	// Readers, if not nil, makes the session available to readers of the download ID, and the bytes
-	// that they wait for are fetched first. Serving is called once the session is available.
+	// Readers, if not nil, makes the session available to readers of the download with this ID. The
+	// bytes that those readers wait for are fetched first. Serving is called once the session is
+	// available.
 	Readers *Readers
 	ID      string
 	Serving func()
@@ -78,21 +80,24 @@ type session struct {
 	messages   chan message
 	workers    map[int]*worker
 	lastWorker int
-	// connectionLimit is the limit for connections; with one there is nothing to measure.
+	// connectionLimit is the maximum number of connections. If it is 1, there is no need to measure
+	// whether more connections help.
 	connectionLimit int
 	// share is how many parts each connection fetches if all connections are used.
 	share int
 	// commits is the number of parts being stored in the background.
 	commits int
-	// ended: nothing new starts, because of an error or because all parts are fetched.
+	// ended means that no new work starts, because of an error or because all parts are fetched.
 	ended bool
-	// held has the workers whose response extends beyond their run. Each waits until the server has
-	// responded to the worker that has the following parts.
+	// held has the workers that have finished their assigned parts, but whose open response also
+	// covers the following parts. Each waits until the server has responded to the worker that was
+	// assigned those parts.
 	held      []advance
 	heldSince time.Time
-	// inOrder means that the first worker alone reads the parts, including the last part.
+	// inOrder means that only the first worker has received a response so far, and that the last
+	// part was not already stored when the session began.
 	inOrder bool
-	// page: the content is a web page.
+	// page means that the content is a web page.
 	page bool
 	// firstBytes are the first bytes of the content, nil if they are not known.
 	firstBytes atomic.Pointer[[]byte]
@@ -101,11 +106,11 @@ type session struct {
 	total, reported int64
 	coolUntil       time.Time
 	hash            *hasher
-	// buffered: the store accepts only complete parts.
+	// buffered means that the store accepts only complete parts.
 	buffered bool
-	// readers are the current readers, by name. tails has the first byte of workers that began in
-	// the middle of a part; flushed are the readable ranges of parts that are not stored. See
-	// readers.go.
+	// readers has the current readers, by name. tails has the starting offset of each worker that
+	// began in the middle of a part. flushed has the ranges that are readable although their parts
+	// are not stored yet. See readers.go.
 	readers map[string]*reader
 	tails   map[int]int64
 	flushed []span
@@ -135,7 +140,8 @@ type (
 	// committed is the result of a commit.
 	committed struct {
 		part storage.Part
-		// beginning: the part is not complete yet.
+		// beginning means that only the beginning of the part was committed, and the part is not
+		// complete yet.
 		beginning  bool
 		hashed     []byte
 		hashedSize int64

@@ -13,8 +13,8 @@ import (
 // startSize is how many bytes of a response are compared with the start of the content.
 const startSize = 512
 
-// Some servers send the first bytes of the content for every range, with wrong headers. So the
-// start of the content is kept for comparison.
+// Some servers respond to every range request with the first bytes of the content, while their
+// headers claim the requested range. The start of the content is kept to detect this.
 
 // readStart reads the start of the content if it is stored already.
 func (s *session) readStart(ctx context.Context) {

@@ -19,9 +19,9 @@ const (
 	// minBeforeReopen is how many bytes a broken connection must have delivered to be reopened
 	// without reporting a failure.
 	minBeforeReopen = 64 << 10
-	// storeInterval is how long the bytes of an incomplete part wait to be stored, which limits the
-	// loss in a crash. Each step stores at least minStored bytes, and a part has at most maxSteps
-	// steps, so that the store's journal stays short.
+	// storeInterval is how often the received bytes of an incomplete part are stored, which limits
+	// the loss in a crash. Each such step stores at least minStored bytes, and a part has at most
+	// maxSteps steps, so that the store's journal stays short.
 	storeInterval = 500 * time.Millisecond
 	minStored     = 32 << 10
 	maxSteps      = 50
@@ -49,13 +49,13 @@ type worker struct {
 	// worker began the current part.
 	answered, begun bool
 	partBegan       time.Time
-	// at is the offset of the next byte. wanted is the first byte that a reader waits for from this
-	// worker, negative for none; unflushed is how many bytes the reader cannot read yet. retired
-	// means that the worker must store its bytes and exit.
+	// at is the offset of the next byte. wanted is the offset of the first byte that a reader needs
+	// from this worker, or negative if there is none. unflushed is how many received bytes the
+	// reader cannot read yet. retired means that the worker must store its bytes and exit.
 	at, wanted atomic.Int64
 	unflushed  int64
 	retired    atomic.Bool
-	// urgent makes the current bytes pass the rate limit first.
+	// urgent is signaled to give the worker's current bytes precedence at the rate limiter.
 	urgent chan struct{}
 }
 

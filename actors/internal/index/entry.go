@@ -42,8 +42,8 @@ type Entry struct {
 	// WantsSlot means that the transfer is waiting to run, and Started that it has run before.
 	// NeedsCleanup means that it has ended, but something is left to remove.
 	WantsSlot, Started, NeedsCleanup bool
-	// Turn means that the transfer group lets the transfer run. Joined means that its completion
-	// group is known to count it.
+	// Turn means that the transfer's group allows it to run. Joined means that the transfer is
+	// known to be a member of its completion group.
 	Turn, Joined bool
 }
 
@@ -167,7 +167,7 @@ func (e *Entry) Requeue() {
 	}
 }
 
-// Pause marks a transfer that would run, now or later, as paused.
+// Pause marks the transfer as paused if it would otherwise run, now or later.
 func (e *Entry) Pause() {
 	if e.WantsSlot {
 		e.SetPhase(transfer.PhasePaused)

@@ -16,8 +16,9 @@ type Meter interface {
 	NamespaceTransfers(namespace, status, direction string, n int)
 }
 
-// Index has the entries of all transfers of an incarnation. Shards write to it and the registry
-// reads it directly, because messages would cost a third of the work for a small transfer.
+// Index has the entries of all transfers of one incarnation of a node. Shards write to it and the
+// registry reads it directly, without messages, which would account for a third of the work for a
+// small transfer.
 type Index struct {
 	mu sync.Mutex
 	// meter is nil when the incarnation has ended.
@@ -27,8 +28,8 @@ type Index struct {
 	// byDestination has all transfers by destination, including ended ones, the latest last. Only
 	// one of them can be live.
 	byDestination map[string][]*Entry
-	// claims has the new and retried transfers that are about to write to a destination although
-	// their entries do not show that yet.
+	// claims holds the destinations reserved by new and retried transfers whose entries do not yet
+	// show them as the writer.
 	claims  map[string]string
 	running map[string]struct{}
 	// ordered has all entries. attention counts the entries that need a user's attention, and

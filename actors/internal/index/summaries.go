@@ -19,18 +19,19 @@ import (
 )
 
 const (
-	// A page is written when this node has at least minUnwritten new summaries for it, and they are
-	// at least 1/unwrittenShare of the node's total for the page. Higher thresholds would slow down
-	// a takeover, and lower ones would cost more writes.
+	// A page is a record that holds the summaries of several shards. This node writes a page once
+	// it has at least minUnwritten new summaries for it, and these make up at least
+	// 1/unwrittenShare of the node's summaries for that page. Higher thresholds would slow down a
+	// takeover, and lower ones would cost more writes.
 	minUnwritten   = 32
 	unwrittenShare = 64
 	// writeInterval is the shortest time between two writes of a page.
 	writeInterval = time.Second
-	// pruneInterval is how often summaries of deleted records are removed from pages that are not
-	// written anyway.
+	// pruneInterval is how often pages that have no other reason to be written are rewritten to
+	// remove the summaries of deleted records.
 	pruneInterval = 24 * time.Hour
-	// maxShardBytes keeps a page within the size of a record. It is enough for about 1,000
-	// summaries; further records of the shard are read.
+	// maxShardBytes limits the summaries of one shard, so that a page fits into a record. It is
+	// enough for about 1,000 summaries. Records whose summaries do not fit are read individually.
 	maxShardBytes = storage.MaxRecordSize/record.PageShards - 1024
 )
 
@@ -85,10 +86,12 @@ func (x *Summaries) Read(ctx context.Context, shards []int) func(shard int, list
 	}
 }
 
-// sealName binds encrypted summaries to their shard.
+// sealName returns the name under which a shard's summaries are encrypted, which binds them to that
+// shard.
 func sealName(shard int) string { return record.EndedPrefix + record.ShardFolder(shard) }
 
-// Acquire starts a shard of this node with its stored summaries.
+// Acquire begins to track a shard that this node has acquired, starting from the stored summaries
+// in c.
 func (x *Summaries) Acquire(shard int, c *Contents) {
 	if x == nil {
 		return

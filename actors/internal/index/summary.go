@@ -30,7 +30,8 @@ type Summary struct {
 	At record.Address
 	// Entry is the entry of a transfer, nil for a completion group or a task.
 	Entry *Entry
-	// Unverified: the store lists no versions, so the record may have changed since.
+	// Unverified means that the store's listing has no versions, so the record may have changed
+	// since the summary was written.
 	Unverified bool
 	// version is the hash of the record's version; finished is in nanoseconds since 1970.
 	version  uint64
@@ -58,14 +59,15 @@ type Contents struct {
 	// records.
 	Keys  []string
 	Ended []Summary
-	// outdated: the store has further summaries, of records that have changed or were deleted.
+	// outdated means that the store also has summaries of records that have since changed or been
+	// deleted.
 	outdated bool
 }
 
-// contentsOf compares the listing of a shard with its stored summaries. A summary replaces a record
-// only if it matches the listed version, so any writer may change a record without notice. If the
-// store lists no versions, only summaries of completed transfers are accepted, and they must be
-// verified.
+// contentsOf compares the listing of a shard with its stored summaries. A summary is used in place
+// of a record only if it matches the listed version, so a writer can change a record without
+// updating its summary. If the store lists no versions, only summaries of completed transfers are
+// used, and they are marked as Unverified.
 func contentsOf(listed []storage.Listed, stored map[record.Address]Summary) (c Contents) {
 	for _, l := range listed {
 		s, ok := stored[record.AddressOf(l.Key)]

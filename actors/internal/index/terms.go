@@ -53,8 +53,8 @@ func fixedTerms(group, completionGroup string, attention bool) []term {
 	return terms
 }
 
-// termBuckets bounds the number of catalogs: each transfer may have a label of its own, and a
-// catalog for it would take as much memory as the transfer.
+// termBuckets limits the number of catalogs by hashing terms into buckets. Without it, a transfer
+// with a unique label would get its own catalog, which takes as much memory as the transfer itself.
 const termBuckets = 1024
 
 var termSeed = maphash.MakeSeed()

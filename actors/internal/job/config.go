@@ -27,7 +27,8 @@ type Config struct {
 	Self    ownership.Owner
 	Started time.Time
 	Alone   bool
-	// OnDemand: transfers of an earlier incarnation are paused until a user resumes them.
+	// OnDemand means that transfers of an earlier incarnation stay paused until a user resumes
+	// them.
 	OnDemand bool
 	// Checkpoint is the shortest time between two writes of progress to the record, for any
 	// destination.
@@ -46,18 +47,19 @@ type Config struct {
 	// AwaitLease blocks until the node holds its lease, and fails if this incarnation has ended. It
 	// may be nil.
 	AwaitLease func(ctx context.Context) error
-	// Died reports whether an incarnation that has ended may have died. With OnDemand, only the
-	// incarnation named by Crashed counts as having died.
+	// Died reports whether an incarnation that has ended may have crashed. If OnDemand is set, only
+	// the incarnation named by Crashed is considered to have crashed.
 	Died    func(ctx context.Context, node, incarnation string) bool
 	Crashed string
-	// Trials has capacity 1, and holds an element while a transfer is on trial.
+	// Trials is a semaphore with capacity 1. A transfer that is suspected of crashing nodes holds
+	// it during its trial run; see trial.go.
 	Trials chan struct{}
 	// NewScope returns the scope for an actor of this incarnation.
 	NewScope func() *owner.Scope
 	// Admission is the actor that grants slots.
 	Admission *actor.PID
-	// Syncing has an element for each small file that is being synced without a slot; its capacity
-	// is their limit.
+	// Syncing is a semaphore that limits how many small files may be flushed to disk after they
+	// have released their slots.
 	Syncing chan struct{}
 	// Links have the limits that all transfers share.
 	Links *admission.Links
@@ -67,9 +69,9 @@ type Config struct {
 	Cordoned func() bool
 	// Readers connects readers with downloads that run here.
 	Readers *fetch.Readers
-	// Share returns the source of a transfer. That source may copy the bytes of another transfer,
-	// and calls copies when copying starts and ends. Share is nil if transfers do not share
-	// downloads.
+	// Share returns the backend from which a transfer reads. That backend may copy the bytes of
+	// another transfer instead of reading from origin, and calls copies when it starts and stops
+	// doing so. Share is nil if transfers do not share downloads.
 	Share func(s *transfer.State, origin backend.Backend, copies func(bool)) backend.Backend
 	// LastType returns the Content-Type of the last completed download to the destination of a
 	// spec, "" if none is known; it may be nil.
@@ -87,15 +89,16 @@ type Config struct {
 // Meter counts bytes and events of transfers. Implementations must be safe for concurrent use and
 // must not block.
 type Meter interface {
-	// Received counts bytes from sources, Refetched those that had to be fetched again (reason:
-	// "retry", "restart", "takeover"). Sent counts bytes of uploads, including repeated ones.
+	// Received counts bytes received from sources. Refetched counts bytes that had to be fetched
+	// again; its reason is "retry", "restart" or "takeover". Sent counts bytes of uploads,
+	// including repeated bytes.
 	Received(namespace, host string, n int64)
 	Sent(namespace, host string, n int64)
 	// HostFailed counts a failed request; wait is how long the host asked for no requests.
 	HostFailed(host string, wait time.Duration)
 	Refetched(reason string, n int64)
-	// Takeover counts a transfer that was claimed from another owner (reason: "restart", ...), and
-	// how long after the start of the node it ran again.
+	// Takeover counts a transfer that was claimed from another owner, for a reason such as
+	// "restart". after is how long after the start of the node the transfer ran again.
 	Takeover(reason string, after time.Duration)
 	// Waited records how long a transfer waited for a slot, and Ended records how a transfer ended.
 	Waited(namespace string, priority request.Priority, d time.Duration)

@@ -12,14 +12,15 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// firstBytes are the first bytes of the content that another program has stored.
+// firstBytes is the beginning of the content, which another program has already downloaded and
+// stored.
 type firstBytes struct {
 	*fetch.Prefixed
 	log *slog.Logger
 }
 
-// firstBytes sets the source of the next requests, which reads the first bytes from the store if
-// there are any.
+// firstBytes sets t.source for the next requests. If the transfer continues from bytes that another
+// program has stored, that source reads those bytes from the store.
 func (t *job) firstBytes() firstBytes {
 	spec := &t.state.Spec
 	t.source = t.cfg.Stores.Source(spec)

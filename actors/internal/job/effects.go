@@ -74,7 +74,7 @@ func (t *job) Execute(ctx actor.Context, e any) {
 	}
 }
 
-// queue requests a slot, or first a turn if the transfer needs one.
+// queue requests a slot. For a member of a transfer group, it first requests a turn in that group.
 func (t *job) queue(ctx actor.Context, e transfer.Queue) {
 	if t.state.Spec.Group != "" {
 		ctx.Send(t.Reports, &TurnWanted{ID: t.ID, NotBefore: e.NotBefore, Started: hasRun(&t.state)})
@@ -164,7 +164,7 @@ func (t *job) onSaved(ctx actor.Context, msg *recordSaved) {
 	}
 }
 
-// fenced stops the actor's work: another owner has the record.
+// fenced stops the actor's work because another owner has taken over the record.
 func (t *job) fenced(ctx actor.Context) {
 	t.cfg.Logger.Warn("transfer lost to another owner", slog.String("transfer", t.ID), slog.Uint64("epoch", t.epoch))
 	t.run.Stop()
@@ -178,7 +178,7 @@ func (t *job) fenced(ctx actor.Context) {
 // a refused login retries that login.
 func (t *job) workContext() context.Context {
 	if refused := t.state.LoginRefused(); !refused.IsZero() {
-		// The login began a moment after its attempt was recorded.
+		// Add a second, because the login began shortly after the attempt was recorded.
 		return backend.Retried(t.run.Context(), refused.Add(time.Second))
 	}
 	return t.run.Context()

@@ -31,13 +31,13 @@ type Start struct {
 	ID string
 	// Reports is the actor that gets the transfer's reports.
 	Reports *actor.PID
-	// Given is a new record with its state, so that the record need not be read. Recovered means
-	// that an earlier actor in this process has crashed.
+	// Given, if not nil, is a newly created record and its state, which saves reading the record.
+	// Recovered means that an earlier actor for this transfer crashed in this process.
 	Given     *Created
 	Recovered bool
 	// Read is the record if it was just read, or nil.
 	Read *record.Transfer
-	// Interrupted: the transfer was running on its last node.
+	// Interrupted means that the transfer was running on its previous node.
 	Interrupted bool
 	// Gained is when this node acquired the transfer.
 	Gained time.Time
@@ -66,15 +66,17 @@ type job struct {
 	path *admission.Path
 	// source is the source of the last Open and of the requests that follow.
 	source backend.Backend
-	// copying: the bytes come from another transfer.
+	// copying means that the bytes are copied from another transfer.
 	copying bool
 	// memory has small content that is not published yet; it may be nil.
 	memory *fetch.Memory
-	// leaving: the transfer is being released.
+	// leaving means that the transfer is being released to its next owner.
 	leaving bool
-	// syncing: the slot was released early, and the transfer is counted in Config.Syncing.
+	// syncing means that the slot was released early, and the transfer is counted in
+	// Config.Syncing.
 	syncing bool
-	// response is the basis for the speed in reports to admission.
+	// response marks the run's first response. The speed reported to admission is measured from
+	// that point.
 	response firstResponse
 
 	rec   *record.Transfer
@@ -84,8 +86,9 @@ type job struct {
 	previous *transfer.State
 	// connections is how many connections the transfer may open.
 	connections int
-	// partsKnown means that this actor has begun the upload or listed its parts. Until then, parts
-	// may be missing because of a power loss, and must not be synced.
+	// partsKnown means that this actor has created the destination's multipart upload or listed its
+	// parts. Until then, recorded parts may be missing because of a power loss, so the parts must
+	// not be synced.
 	partsKnown bool
 	// takeoverReason is why the transfer was claimed from another incarnation. It is "" if there
 	// was no takeover, or once the transfer runs.
@@ -94,8 +97,8 @@ type job struct {
 	// soon.
 	reported      outline
 	tickScheduled bool
-	// recorded is the recorded phase: the end of a transfer is not published before it is
-	// recorded.
+	// recorded is the phase in the stored record. It is needed because the end of a transfer is not
+	// published before it is recorded.
 	recorded transfer.Phase
 	// beforeEnd is the state before the transfer ended, until the end is recorded.
 	beforeEnd *transfer.State
@@ -107,7 +110,8 @@ type job struct {
 	unsentRun *fetch.Run
 	// trial is nil unless the transfer waits for a trial or is on trial.
 	trial *trial
-	// purgers wait until the record is deleted.
+	// purgers are the senders of Purge requests, which get their response once the record is
+	// deleted.
 	purgers []*actor.PID
 }
 
@@ -117,7 +121,7 @@ type (
 		rec   *record.Transfer
 		state *transfer.State
 		err   *errcode.Error
-		// theirs means that the record's owner has not ended.
+		// theirs means that the record still belongs to another owner, which has not ended.
 		theirs bool
 		// died means that the record's owner has ended abnormally.
 		died bool
@@ -145,7 +149,8 @@ type (
 
 // Pending effects that do not come from the state.
 type (
-	// stopping replaces Halt: following effects wait until all work of the run has ended.
+	// stopping takes the place of a Halt effect in the queue. The effects after it wait until all
+	// work of the run has ended.
 	stopping struct{ run *fetch.Run }
 	// stopSelf releases the record and stops the actor.
 	stopSelf struct{}

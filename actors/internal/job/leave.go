@@ -60,8 +60,8 @@ func (t *job) handOver(ctx actor.Context) {
 	t.Step(ctx)
 }
 
-// released allows the shard to stop the actor. Later requests are refused, because they are for the
-// next owner.
+// released tells the shard that it may stop the actor. Later requests are refused, because the next
+// owner must handle them.
 func (t *job) released(ctx actor.Context) {
 	t.spans.Released(t.rec, &t.state)
 	t.Close(ctx, record.NotHere(t.ID))

@@ -69,19 +69,19 @@ func (c *Config) PauseIfMustWait(s *transfer.State) {
 	}
 	if answer := c.decide(s); answer.Pause != "" {
 		ev := transfer.MustWait{Pause: answer.Pause, Until: answer.Until, Reason: answer.Message}
-		// A new transfer holds nothing that the effects would release.
+		// The effects can be ignored, because a new transfer holds nothing that they would release.
 		_, _ = s.Apply(ev, transfer.Context{Now: time.Now(), Random: c.Random(), Node: c.Self.Node})
 	}
 }
 
-// MayResume reports whether a transfer can stop waiting, because the resource it waited for was
-// lacking only on another node, or on this node before a restart.
+// MayResume reports whether a waiting transfer may run on this node now. That happens if the
+// resource that it waited for was lacking only on another node, or only before this node restarted.
 func (c *Config) MayResume(s *transfer.State) bool {
 	return s.Waits() && !s.Spec.WhileAttached && c.decide(s).Pause == ""
 }
 
-// attachTimeout is how long a client counts as attached after it last followed the transfer. A
-// client follows every 5 s, and may be disconnected for 30 s.
+// attachTimeout is how long a client is considered attached after its last request to follow the
+// transfer. A client repeats that request every 5 s, and may be disconnected for 30 s.
 const attachTimeout = 35 * time.Second
 
 // attached reports whether a client follows the transfer. Clients get some time to find a transfer

@@ -67,8 +67,8 @@ func (t *job) endSyncing() bool {
 	return true
 }
 
-// put publishes the content that is in memory. If there is no such content, only an earlier attempt
-// can have published it.
+// put publishes the content that is in memory. If memory has no content, put can succeed only if an
+// earlier attempt has already published the content.
 func put(ctx context.Context, m *fetch.Memory, store storage.ObjectStore, name string, opts storage.CompleteOptions) transfer.Event {
 	content := m.Take()
 	if content != nil {

@@ -18,9 +18,9 @@ import (
 const (
 	// minSample is how long a transfer runs before its speed is estimated.
 	minSample = 300 * time.Millisecond
-	// maxPartTime is the longest that a part may take for the transfer to be movable when its
-	// destination keeps only whole parts. It is less than the time that a moving transfer gets to
-	// finish its parts.
+	// maxPartTime applies to destinations that keep only whole parts: such a transfer can move to
+	// another node only if a part takes at most this long. It is less than the time that a moving
+	// transfer gets to finish its parts.
 	maxPartTime = 5 * time.Second
 )
 
@@ -76,8 +76,8 @@ func (t *job) resumable() bool {
 		!s.Spec.RandomAccess && !t.copying && t.trial == nil
 }
 
-// mayExpire reports whether a URL looks signed. A server that still sends on an open connection may
-// refuse another request for it.
+// mayExpire reports whether a URL looks signed, and may therefore expire. A server may refuse a new
+// request for such a URL even while it keeps sending on an open connection.
 func mayExpire(url string) bool {
 	_, query, _ := strings.Cut(strings.ToLower(url), "?")
 	return slices.ContainsFunc([]string{"expires=", "signature=", "sig=", "token="}, func(parameter string) bool {

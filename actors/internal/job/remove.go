@@ -17,7 +17,7 @@ import (
 // until they are removed, because a command that reports the end must leave nothing behind.
 type removals struct {
 	pending int
-	// leaving: the actor was asked to stop.
+	// leaving means that the actor was asked to stop.
 	leaving bool
 }
 

@@ -114,8 +114,8 @@ func (t *job) onTurnRevoked(ctx actor.Context) {
 	}
 }
 
-// mayTake reports whether the transfer can resume with a different spec. An upload must send the
-// same content in the same way.
+// mayTake reports whether the transfer can resume with a different spec. A download always can; an
+// upload can only if it would send the same content in the same way.
 func (t *job) mayTake(spec *request.Spec) bool {
 	if !t.uploads() {
 		return true

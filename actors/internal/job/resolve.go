@@ -17,10 +17,10 @@ import (
 	"godwit/transfer/remote"
 )
 
-// Resolver asks a user's endpoint for a new URL or new headers for a transfer that a declared
-// status has paused. Implementations are safe for concurrent use. The request body is the JSON of
-// an event, whose id stays the same when the request is repeated after a node failure. The context
-// has the namespace of the transfer.
+// Resolver asks a user's endpoint for a new URL or new headers for a transfer that was paused by a
+// response status declared in its spec. The request body is an event in JSON, whose id stays the
+// same when the request is repeated after a node failure. The context carries the namespace of the
+// transfer. Implementations are safe for concurrent use.
 type Resolver interface {
 	Resolve(ctx context.Context, question webhook.Delivery) (webhook.Resolution, error)
 }

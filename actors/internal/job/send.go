@@ -70,8 +70,9 @@ func (t *job) sending(ctx actor.Context, work func(*send.Sender, context.Context
 	t.withSender(ctx, work)
 }
 
-// withSender runs work of the upload, unless the run is finishing, because a new session might then
-// not be recorded. Events are reported before the run counts the work as ended.
+// withSender runs work with a new Sender. It does nothing if the run is finishing, because a new
+// upload session might then not be recorded. Events are reported before the run counts the work as
+// ended.
 func (t *job) withSender(ctx actor.Context, work func(*send.Sender, context.Context) transfer.Event) {
 	if t.run.Finishing() {
 		t.unsentRun = t.run

@@ -89,7 +89,8 @@ func (t *job) copyFile(ctx actor.Context, opts storage.CompleteOptions) {
 	server, source, store := t.serverCopy(), t.cfg.Stores.Source(&t.state.Spec), t.store()
 	name, req := locator.NameInStore(t.state.Spec.Destination), RequestFor(&t.state, t.state.Spec.Source, 0, 0)
 	req.Validator = t.state.Gen.Validator
-	// After a failure or a takeover the copy may exist, and the source may not.
+	// After a failure or a takeover, an earlier attempt may already have made the copy, and the
+	// source may be gone.
 	repeated, contentType := opts.Check, t.run.ContentType()
 	t.runWork(ctx, func(c context.Context) transfer.Event {
 		if opts.ContentType = contentType; repeated {
@@ -108,8 +109,8 @@ func (t *job) copyFile(ctx actor.Context, opts storage.CompleteOptions) {
 		}
 		info, err := server.CopyFile(c, server.from, name, opts)
 		if err != nil {
-			// The failed precondition may be the one on the source; a download then detects that
-			// the source has changed.
+			// A failed precondition may concern the source instead of the destination. In that
+			// case, a regular download will detect that the source has changed.
 			failed := copyFailed(err)
 			failed.Exists = failed.Exists && !opts.Replace
 			return failed

@@ -9,7 +9,7 @@ import (
 	"godwit/transfer"
 )
 
-// copyingChanged reports whether a run copies bytes of another transfer from now on.
+// copyingChanged reports that a run has started or stopped copying the bytes of another transfer.
 type copyingChanged struct {
 	run    *fetch.Run
 	copies bool

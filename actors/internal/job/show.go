@@ -10,7 +10,7 @@ import (
 	"godwit/transfer/request"
 )
 
-// outline has the fields whose changes are reported.
+// outline has the fields of a transfer's state whose changes the actor reports.
 type outline struct {
 	status                 string
 	acknowledged           bool

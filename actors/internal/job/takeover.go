@@ -31,8 +31,9 @@ func serverError(ev transfer.Event) *errcode.Error {
 	return nil
 }
 
-// raisePanic crashes the actor if an event reports a panic as an error. Panics arrive that way from
-// goroutines that several transfers share, because such goroutines have no transfer's context.
+// raisePanic crashes the actor if the error in an event is a recovered panic. Goroutines that
+// several transfers share report their panics as errors, because they do not run in the context of
+// any one transfer.
 func raisePanic(ev transfer.Event) {
 	err := serverError(ev)
 	switch ev := ev.(type) {

@@ -12,8 +12,9 @@ import (
 
 // Trials of transfers that are suspected of crashing their nodes; see transfer.Suspicion.
 
-// trial covers the time in which a transfer waits for Config.Trials and then holds it. The transfer
-// keeps its slot while it waits.
+// trial represents one trial run of a transfer that is suspected of crashing nodes. It lasts while
+// the transfer waits for Config.Trials and while it holds it. The transfer keeps its slot while it
+// waits.
 type trial struct {
 	begun bool
 	end   context.CancelFunc
@@ -33,7 +34,8 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	case owner.GetReleased() || owner.GetIncarnation() == c.Self.Incarnation:
 		return false
 	case c.OnDemand:
-		// Users kill commands, and nothing resumes without a user, so only a proven crash counts.
+		// Users routinely kill commands, and no transfer resumes without a user, so only a proven
+		// crash counts as a death.
 		return owner.GetIncarnation() == c.Crashed
 	case rec.Body.GetSuspicion().GetDeaths() == 0:
 		return true // a first death has no consequence, and is not worth a read of the lease
@@ -42,7 +44,8 @@ func (c *Config) ownerDied(ctx context.Context, rec *record.Transfer) bool {
 	}
 }
 
-// awaitTrial makes a suspect with a slot wait for its trial. It returns false for other transfers.
+// awaitTrial makes a transfer that has a slot wait for its trial if it is suspected of crashing
+// nodes. It returns false for other transfers.
 func (t *job) awaitTrial(ctx actor.Context) bool {
 	delay, needed := t.state.NextTrial()
 	if !needed || t.trial != nil {
@@ -92,8 +95,8 @@ func (t *job) reviewTrial() {
 	if _, needed := t.state.NextTrial(); t.trial == nil || t.state.Suspicion.OnTrial || needed && !t.trial.begun {
 		return
 	}
-	// End the trial after the pending writes: if the next suspect crashes the node, this record
-	// must not be on trial.
+	// End the trial only after the pending writes. If the next suspect crashes the node, this
+	// transfer's record must no longer show it as on trial.
 	t.Queue(endTrial{t.trial})
 	if !t.trial.begun {
 		t.Queue(transfer.Release{}) // the state does not know of the slot

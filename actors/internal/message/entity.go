@@ -27,7 +27,7 @@ const (
 	OpCreateAgain = "create-again"
 	OpGet         = "get"
 	// OpExists asks whether a group exists. A completion group also returns its phase, and whether
-	// it has a member.
+	// a given transfer is a member.
 	OpExists = "exists"
 	OpDelete = "delete"
 	// OpJoin adds a transfer to a completion group; OpMember reports the state of a member.
@@ -43,8 +43,8 @@ const (
 	OpChange      = "change"
 	OpRedeliver   = "redeliver"
 	OpCancel      = "cancel"
-	// OpPause stops a sync or a batch until OpResume or OpCreate. OpRun starts a run of a sync, and
-	// OpApprove starts the deletions that a run has held back.
+	// OpPause stops a sync or a batch until it receives OpResume or OpCreate. OpRun starts a run of
+	// a sync. OpApprove starts the deletions that a run has held back.
 	OpPause   = "pause"
 	OpResume  = "resume"
 	OpRun     = "run"

@@ -61,7 +61,8 @@ type Command struct {
 type Get struct {
 	ID       string
 	Attached bool
-	// SkipQueued: the result need not have a snapshot if the transfer waits for its first slot.
+	// SkipQueued means that the result may omit the snapshot if the transfer is waiting for its
+	// first slot.
 	SkipQueued bool
 }
 
@@ -81,16 +82,16 @@ func (r *Get) TransferID() string { return r.ID }
 // may take to finish.
 type StopAll struct {
 	Grace time.Duration
-	// NodeStays means that only the shard is leaving, so its transfers need not stop before the
-	// shard is able to leave.
+	// NodeStays means that the shard is moving while the node keeps running. The shard's transfers
+	// then keep running until the shard is ready to leave.
 	NodeStays bool
 }
 
 // LinksChanged reports that transfers that waited for a link, or for the node, may be able to run.
 type LinksChanged struct{}
 
-// Numbered is a request with a number, which an idle actor reports back. If the message is nil,
-// Numbered carries only the number.
+// Numbered wraps a request with a sequence number. An actor that becomes idle reports the last
+// number that it has seen. If the message is nil, Numbered carries only the number.
 type Numbered struct {
 	Number  int
 	Message any

@@ -1,8 +1,10 @@
-// Package owner is the shell of every actor that owns the record of a transfer, a group or a task.
+// Package owner has the code shared by every actor that owns the record of a transfer, a group or a
+// task.
 //
 // [Actor] holds requests until the record is loaded, executes effects in order, and delays those
 // that depend on a write. A [Logic] implements the behavior of one kind of record.
 //
-// A [Scope] bounds the goroutines and timers of an actor: they report by message, and no result
-// outlives its scope. A panic is a bug; it is logged where it happened and restarts only its actor.
+// A [Scope] bounds the lifetime of an actor's goroutines and timers. They report their results by
+// message, and results are discarded once the scope has ended. A panic is a bug; it is logged where
+// it happened and restarts only its actor.
 package owner

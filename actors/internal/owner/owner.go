@@ -15,7 +15,7 @@ import (
 // Logic is the behavior of one kind of record. The actor calls its methods one at a time, so they
 // must not block and need no locks.
 type Logic interface {
-	// Load loads the record. It must lead to Own or Lose.
+	// Load loads the record. It must eventually result in a call of [Actor.Own] or [Actor.Lose].
 	Load(ctx actor.Context)
 	// OnRequest handles a request, and responds immediately or with a [Reply].
 	OnRequest(ctx actor.Context, request any, sender *actor.PID)
@@ -41,7 +41,7 @@ type Actor struct {
 	// are blocked, for example until a write ends.
 	Pending  []any
 	awaiting bool
-	// owns: the record is loaded and belongs to this node. Before that, requests are held.
+	// owns means that the record is loaded and belongs to this node. Until then, requests are held.
 	owns bool
 	held []message.Held
 	// refusal, once set, is the response to all requests.
@@ -62,9 +62,9 @@ type (
 		scope *Scope
 		cause *panics.Error
 	}
-	// Reply responds to a request after all earlier pending effects. If Through is set, the
-	// response goes through that actor, which has by then handled all earlier messages from this
-	// actor.
+	// Reply is a queued response, which is sent after all earlier pending effects. If Through is
+	// set, that actor forwards the response, which ensures that it has first handled all earlier
+	// messages from this actor.
 	Reply struct {
 		To, Through *actor.PID
 		Make        func() *message.Result
@@ -109,9 +109,9 @@ func (a *Actor) Reload(ctx actor.Context) {
 	a.logic.Load(ctx)
 }
 
-// supervised makes the actor the supervisor of all goroutines that run in a new scope, at any
-// depth. A panic ends the scope before its error is returned to any caller, so the actor never
-// receives the error as the result of its work.
+// supervised makes the actor the supervisor of all goroutines in a new scope, including those that
+// they start. A panic ends the scope before any caller sees the panic's error, so the actor never
+// mistakes that error for the result of its work.
 func supervised(ctx actor.Context, s *Scope) *Scope {
 	self, root, log := ctx.Self(), ctx.ActorSystem().Root, ctx.ActorSystem().Logger()
 	s.Context = panics.WithSupervisor(s.Context, func(e *panics.Error) {
@@ -125,7 +125,7 @@ func supervised(ctx actor.Context, s *Scope) *Scope {
 // Hold keeps a request until the record is loaded.
 func (a *Actor) Hold(request message.Held) { a.held = append(a.held, request) }
 
-// Own handles the held requests: the record is loaded and belongs to this node.
+// Own marks the record as loaded and belonging to this node, and handles the held requests.
 func (a *Actor) Own(ctx actor.Context) {
 	a.owns = true
 	held := a.held
@@ -139,7 +139,7 @@ func (a *Actor) Own(ctx actor.Context) {
 // Owns reports whether the record is loaded and belongs to this node.
 func (a *Actor) Owns() bool { return a.owns }
 
-// Lose stops all work: the record cannot be read, or another owner has it. Later requests are
+// Lose stops all work, because the record cannot be read or has another owner. Later requests are
 // held.
 func (a *Actor) Lose(ctx actor.Context, err *errcode.Error) {
 	a.owns = false

@@ -36,7 +36,8 @@ func (p *Pool) Schedule(work func()) {
 	}
 }
 
-// Throughput returns after how many messages an actor yields the processor: the library's default.
+// Throughput returns how many messages an actor handles before it yields the processor. The value
+// is the actor library's default.
 func (*Pool) Throughput() int { return 300 }
 
 func (p *Pool) run(work func()) {

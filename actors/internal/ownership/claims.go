@@ -6,10 +6,11 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// Claims decides which records a node may write. The owner of a shard may write the shard's
-// records, regardless of their last writer. The exceptions are writers that do not use the table:
-// commands on a data folder, which may share the state store with a server, and nodes of the first
-// release. Such a writer keeps its unreleased records until it has ended.
+// Claims decides which records a node may write. Normally the owner of a shard may write all of the
+// shard's records, whoever wrote them last. The exception is a record whose last writer does not
+// use the table of owners: a command on a data folder, which may share the state store with a
+// server, or a node of the first release. Such a writer keeps its records until it releases them or
+// ends.
 type Claims struct {
 	// Node is the name of this node. Alone means that the node has no cluster.
 	Node  string

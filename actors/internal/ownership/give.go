@@ -12,9 +12,9 @@ type gift struct {
 	deadline   time.Time
 }
 
-// give makes the Keeper finish the work on shards and then write their new owners. A shard that
-// does not go to its proposed owner is marked as lent. If the Keeper cannot begin before the
-// deadline, it does nothing.
+// give makes the Keeper finish the work on the given shards and then write their new owners to the
+// table. A shard whose recipient is not the owner that the hash proposes is marked as lent. If the
+// Keeper cannot begin before the deadline, it does nothing.
 func (k *Keeper) give(recipients map[int]Owner, deadline time.Time) {
 	k.update(func(n *updates) { n.gifts = append(n.gifts, gift{recipients, deadline}) })
 }

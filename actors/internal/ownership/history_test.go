@@ -12,9 +12,10 @@ import (
 	recordpb "godwit/protos/godwit/record/v1"
 )
 
-// A history simulates a few minutes of a cluster whose nodes pause, crash, become idle, lose the
-// store or its responses, and misjudge which nodes are alive. The code under test decides who owns
-// each shard and which lease is revoked; clocks, the store, renewals and the work are simulated.
+// A history is a simulation of a few minutes in a cluster. Its nodes pause, crash, become idle,
+// lose access to the store or its responses, and misjudge which nodes are alive. The code under
+// test decides who owns each shard and which lease is revoked; clocks, the store, renewals and the
+// work are simulated.
 const (
 	historyNodes, historyShards = 4, 8
 
@@ -84,7 +85,8 @@ const (
 	deafWhileIdle
 	// outageCounts lets leases expire while the observer cannot renew its own.
 	outageCounts
-	// forgottenRefusal does not record in the lease that a refusal was misleading.
+	// forgottenRefusal does not record in the lease that the node's port has refused connections
+	// while the node was alive.
 	forgottenRefusal
 	// blindPublish publishes without a conditional write of the record.
 	blindPublish
@@ -188,9 +190,9 @@ func simulate(seed uint64, faults []fault, s scenario, broken brokenRule) string
 	return ""
 }
 
-// checkOneWorker checks that no shard has two workers. The one exception is a node whose lease was
-// revoked after a misleading refusal: it works until its lease is late, and must publish nothing
-// twice.
+// checkOneWorker checks that no two nodes work on the same shard. The one exception is a live node
+// whose lease was revoked because its port refused connections. That node keeps working until its
+// lease is late, but nothing may be published twice.
 func (w *simulation) checkOneWorker() {
 	for shard := range historyShards {
 		var who []Owner

@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	// The table is read at each renewal of the node's lease and at each hint. In case a hint is
-	// lost, it is also read once per readInterval for alertTime after a change of the topology or
-	// the table, and once per idleReadInterval otherwise.
+	// The table is read at each renewal of the node's lease, and whenever another node sends a
+	// hint. Because hints can be lost, the table is also polled: every readInterval during the
+	// alertTime that follows a change of the topology or the table, and every idleReadInterval
+	// otherwise.
 	readInterval     = 3 * time.Second
 	alertTime        = 10 * time.Second
 	idleReadInterval = time.Minute
@@ -27,7 +28,7 @@ const (
 	// errorBackoff is the delay after an error of the store.
 	errorBackoff = 500 * time.Millisecond
 	// conflictBackoff is the delay after maxConflicts consecutive write conflicts. Earlier
-	// conflicts cause no delay, because each conflict has a winner.
+	// conflicts cause no delay, because in each conflict one node's write succeeds.
 	conflictBackoff = 20 * time.Millisecond
 	maxConflicts    = 5
 	// requestTimeout is the timeout of one request to the store.
@@ -73,7 +74,7 @@ type Keeper struct {
 	unsettled time.Time
 	// conflicts counts write conflicts.
 	conflicts int
-	// settled: nothing is left to do for the current table and topology.
+	// settled means that nothing is left to do for the current table and topology.
 	settled bool
 	// giving are the shards that this node gives away, with their recipients.
 	giving map[int]Owner
@@ -83,10 +84,10 @@ type Keeper struct {
 type updates struct {
 	mu       sync.Mutex
 	topology *placement.Topology
-	// topologyChanged: topology is new.
+	// topologyChanged means that the topology has changed.
 	topologyChanged bool
 	finished        []finished
-	// tableChanged: the table in the store may be new.
+	// tableChanged means that the table in the store may have changed.
 	tableChanged bool
 	// gifts are the calls of Give.
 	gifts []gift

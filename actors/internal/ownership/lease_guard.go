@@ -15,9 +15,11 @@ var (
 	errLate   = errors.New("this node cannot renew its lease in the state store")
 )
 
-// Guard blocks the actions of a node while other nodes may take over its work. Since a process can
-// be paused at any point, the guard is checked before each action. While the lease is late or idle,
-// the action waits for a renewal, which proves that the lease was not revoked. Actions of an
+// Guard blocks the actions of a node at times when other nodes might take over its work. Since a
+// process can be paused at any point, the guard is checked before each action.
+//
+// While the lease is late (its renewal is overdue) or idle (not renewed, for lack of work), an
+// action waits for a renewal, which proves that the lease was not revoked. Actions of an
 // incarnation that has ended are refused. If the lease is lost after the check, the store refuses
 // the conditional writes of the stale owner.
 type Guard struct {
@@ -27,8 +29,8 @@ type Guard struct {
 	mu sync.Mutex
 	// incarnation is empty while the node is fenced.
 	incarnation string
-	// If renewed is set, due is the start of a successful renewal. Otherwise a renewal has been
-	// needed since due, unless the lease is idle.
+	// If renewed is set, due is when the last successful renewal started. Otherwise due is when a
+	// renewal became necessary, unless the lease is idle.
 	renewed, idle bool
 	due           instant
 	// wasLate is when the last period of lateness ended.
@@ -68,8 +70,8 @@ func (g *Guard) fence() {
 	g.notify()
 }
 
-// rest makes the guard idle if there was no action for a duration, and reports whether it is idle.
-// The next action then waits for a renewal.
+// rest makes the guard idle if there has been no action for the given duration, and reports whether
+// the guard is idle. The next action then waits for a renewal.
 func (g *Guard) rest(after time.Duration) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -133,10 +135,10 @@ func (g *Guard) Busy() (done func()) {
 	}
 }
 
-// Check returns nil once the node certainly holds the lease as the incarnation of ctx, and a
-// temporary error if that incarnation or ctx has ended. A context without an incarnation belongs to
-// an external request, which any incarnation may serve and which waits no longer than Limit. op and
-// name appear in the error.
+// Check waits until the node certainly holds its lease as the incarnation in ctx, and then returns
+// nil. It returns a temporary error if that incarnation or ctx has ended. A context without an
+// incarnation belongs to an external request; any incarnation may serve such a request, and it
+// waits no longer than Limit. op and name appear in the error.
 func (g *Guard) Check(ctx context.Context, op, name string) error {
 	changed, err := g.try(ctx)
 	if changed != nil {

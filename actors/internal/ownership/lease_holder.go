@@ -36,13 +36,13 @@ type holder struct {
 	fenced  bool
 	// leaseWaiters get a response when the lease is held, and releaseWaiters when it is released.
 	leaseWaiters, releaseWaiters []*actor.PID
-	// releasing: the next write releases the lease.
+	// releasing means that the next write releases the lease.
 	releasing bool
 	// running is the last report of the worker.
 	running Running
 	// late means that the lateness of the lease has been logged.
 	late bool
-	// uncleanStart: the previous incarnation did not release its lease.
+	// uncleanStart means that the previous incarnation did not release its lease.
 	uncleanStart bool
 	// full means that the lack of space for the lease has been logged.
 	full bool
@@ -91,7 +91,7 @@ type (
 		renewal *renewal
 		lease   *recordpb.Lease
 		version storage.Version
-		// crashed: an earlier incarnation had not released the lease.
+		// crashed means that an earlier incarnation did not release the lease.
 		crashed bool
 		err     error
 	}
@@ -209,8 +209,8 @@ func (h *holder) onTick(ctx actor.Context) {
 	h.schedule(ctx)
 }
 
-// poll reads an idle lease. A node that suspects this node of having ended changes the lease, and
-// revokes it unless a renewal follows.
+// poll reads the node's idle lease to detect changes. Another node that suspects this node of
+// having ended changes the lease, and then revokes it unless this node renews it.
 func (h *holder) poll(ctx actor.Context) {
 	node, expected := h.next.GetNode(), h.version
 	h.scope.Go(ctx, func(c context.Context) any {

@@ -26,8 +26,9 @@ func (e *revokedError) Error() string {
 	return "node " + e.lease.GetRevokedBy() + " has revoked the lease"
 }
 
-// write replaces last, the lease with the given version. Without a version it replaces the lease of
-// the previous process; crashed reports whether that lease was not released.
+// write stores lease in place of last, which has the given version. If version is "", write
+// replaces the lease of the previous process instead, and crashed reports whether that process
+// failed to release its lease.
 func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, version storage.Version) (v storage.Version, crashed bool, err error) {
 	key := key(lease.Node)
 	if version == "" {
@@ -58,12 +59,13 @@ func (cfg *LeaseConfig) write(ctx context.Context, lease, last *recordpb.Lease, 
 	case !same && (last == nil || there.GetIncarnation() != last.GetIncarnation()):
 		return "", false, err // another process has written it
 	case there.GetRenewals() > lease.GetRenewals():
-		// This attempt is stale. If it were idle, it would replace a lease under which the node is
-		// working.
+		// A later renewal is already stored. Do not overwrite it: this attempt might mark the lease
+		// as idle while the node is working.
 		return "", false, &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict}
 	}
-	// The response to an earlier write was lost, or another node has woken the lease. That may
-	// happen again, so a mismatch does not prove that another process has written it.
+	// The response to an earlier write was lost, or another node has woken the idle lease, so retry
+	// with the stored version. Either may happen again, so a second mismatch does not prove that
+	// another process has taken the lease.
 	if next, err = cfg.Write(ctx, key, rec.Version, body); storage.KindOf(err) == storage.ErrMismatch {
 		err = &storage.Error{Op: "renew lease", Name: key, Kind: storage.ErrConflict, Err: err}
 	}
@@ -119,9 +121,9 @@ func ReadLeaseRecord(ctx context.Context, store storage.RecordStore, node string
 	return lease, rec.Version, nil
 }
 
-// Died reports whether an incarnation that has ended may have died, which is the case unless its
-// lease shows that it was released or that its process outlived the incarnation. Died returns false
-// if the lease cannot be read.
+// Died reports whether an incarnation that has ended may have crashed. It assumes so unless the
+// lease shows that it was released, or that the process outlived the incarnation. Died returns
+// false if the lease cannot be read.
 func Died(ctx context.Context, store storage.RecordStore, node, incarnation string) bool {
 	lease, _, err := ReadLeaseRecord(ctx, store, node)
 	released := lease.GetIncarnation() == incarnation && releasedByOwner(lease)
@@ -143,7 +145,7 @@ type Self struct {
 	Incarnation string
 	Epoch       uint64
 	Role        Role
-	// UncleanStart: the previous incarnation did not release its lease, because it crashed or was
-	// fenced.
+	// UncleanStart means that the previous incarnation did not release its lease, because it
+	// crashed or was fenced.
 	UncleanStart bool
 }

@@ -13,14 +13,14 @@ import (
 const (
 	// defaultLeaseTimeout is the timeout of leases that have none.
 	defaultLeaseTimeout = 10 * time.Second
-	// neverExpires is the timeout shown to older versions. They take the shards of an expired lease
-	// without revoking it, so the lease's node could renew the lease and resume work on these
-	// shards.
+	// neverExpires is the timeout in the lease field that older versions read. Those versions take
+	// the shards of an expired lease without revoking it, so the lease's node could renew the lease
+	// and resume work on shards that it has lost.
 	neverExpires = 365 * 24 * time.Hour
 )
 
-// SetTimeout sets the times in the lease of a node that suspends its work after timeout without a
-// renewal.
+// SetTimeout sets the Timeout and Expiry of a lease. timeout is how long the lease's node keeps
+// working without a renewal.
 func SetTimeout(lease *recordpb.Lease, timeout time.Duration) {
 	lease.Timeout, lease.Expiry = durationpb.New(neverExpires), durationpb.New(timeout*3/2)
 }
@@ -77,8 +77,9 @@ type evidence struct {
 	Known time.Time
 	// Refused means that the owner's port accepted connections earlier, and now refuses them.
 	Refused bool
-	// Late is when the observer's own lease was last late. Earlier time does not count, because
-	// the store may have been unavailable for the owner too.
+	// Late is when the observer's own lease was last late. Time before then does not count toward
+	// the expiry of the owner's lease, because the store may have been unavailable to the owner
+	// too.
 	Late time.Time
 }
 
@@ -91,7 +92,8 @@ const (
 	// wake means that the lease is idle and must be replaced with [Woken]. A live owner notices the
 	// change and renews the lease.
 	wake
-	// revoke means that the owner has ended if its lease can be replaced with [Revoked].
+	// revoke means that the lease must be replaced with [Revoked]. If that write succeeds, the
+	// owner has ended.
 	revoke
 	// Ended means that the lease is released or revoked, or belongs to a newer incarnation.
 	Ended
@@ -128,7 +130,8 @@ func Woken(lease *recordpb.Lease) *recordpb.Lease {
 	return woken
 }
 
-// Revoked returns the lease of an owner, which may be nil, as revoked by a node.
+// Revoked returns a copy of the lease of o, marked as revoked by the node named by. lease may be
+// nil. refused means that the owner's port refused connections.
 func Revoked(lease *recordpb.Lease, o Owner, by string, refused bool) *recordpb.Lease {
 	revoked := &recordpb.Lease{Node: o.Node, Incarnation: o.Incarnation}
 	proto.Merge(revoked, lease)

@@ -43,7 +43,7 @@ type OwnLease interface {
 	LastLate() time.Time
 }
 
-// maxEnded is the limit for ended.
+// maxEnded limits the size of Nodes.ended.
 const maxEnded = 1000
 
 // Resolve reports whether an incarnation has certainly ended. It reads the incarnation's lease, and
@@ -148,8 +148,8 @@ func readLease(ctx context.Context, store storage.RecordStore, key string) (obse
 	return observedLease{Lease: lease, Version: rec.Version}, nil
 }
 
-// usesOwners reports whether an incarnation works only on shards that it has in the table,
-// according to its lease as last read.
+// usesOwners reports whether an incarnation follows the table of owners, that is, works only on the
+// shards that the table assigns to it. The result is based on the incarnation's lease as last read.
 func (n *Nodes) usesOwners(o Owner) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

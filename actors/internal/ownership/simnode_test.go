@@ -36,7 +36,8 @@ type simNode struct {
 	idle, idleWritten, poked   bool
 	portRefused                bool
 	leaseVersion               int
-	// misjudged is the incarnation of this process that was revoked after a misleading refusal.
+	// misjudged is the incarnation of this process that was revoked while alive, because its port
+	// refused connections.
 	misjudged Owner
 
 	held      *heldShards
@@ -238,7 +239,7 @@ func (p *simNode) writeLeases() {
 }
 
 // checkRevocation checks that a live node does not lose its lease because of an outage of all
-// nodes, or because of a second misleading refusal.
+// nodes, and loses it at most once because its port refused connections.
 func (p *simNode) checkRevocation(victim *simNode, o Owner, onRefusal bool) {
 	switch {
 	case victim.dead || victim.self != o:

@@ -21,7 +21,7 @@ var Nobody Owner
 type Row struct {
 	Owner, Next Owner
 	// Lent means that the owner received the shard because it had capacity for the shard's work.
-	// The proposed owner does not request a lent shard.
+	// The node that the hash proposes as the owner does not ask to get a lent shard back.
 	Lent bool
 }
 
@@ -48,8 +48,9 @@ type view struct {
 	Recipients map[int]Owner
 }
 
-// heirs returns the owners in a table that are alive. Other members may not have written their
-// lease yet, and would be mistaken for ended.
+// heirs returns the owners in a table that are alive. Members that are not in the table are
+// omitted, because they may not have written their lease yet, and would then be mistaken for ended
+// nodes.
 func heirs(t Table, alive func(Owner) bool) map[string]Owner {
 	found := map[string]Owner{}
 	for _, row := range t {
@@ -72,8 +73,8 @@ const (
 	finishing
 )
 
-// heldShards are the shards that an incarnation of a node works on. They change only by tables
-// that the store has returned or accepted, never by a plan.
+// heldShards are the shards that an incarnation of a node works on. They are updated only from a
+// table that was read from the store or successfully written to it, never from a planned table.
 type heldShards struct {
 	self   Owner
 	states []shardState
@@ -95,7 +96,7 @@ type Orders struct {
 	// end, followed by a call of Finished. Stop has the shards to stop immediately, because another
 	// node has them.
 	Begin, Finish, Stop []int
-	// Complete: the node has all its shards, or has waited long enough.
+	// Complete means that the node has all its shards, or has waited long enough for them.
 	Complete bool
 }
 

@@ -13,9 +13,9 @@ import (
 	"godwit/transfer/request"
 )
 
-// locationOf returns the location of a URL of a transfer. The access rules were applied to the URL
-// when the transfer got it. Source and destination may have the same URL at different servers; here
-// such a URL means the destination.
+// locationOf returns the backend location for one of a transfer's URLs. The access rules were
+// already checked when the transfer got the URL. The source and the destination may have the same
+// URL on different servers; such a URL is treated as the destination.
 func locationOf(spec *request.Spec, url string) backend.Location {
 	at := backend.Location{URL: url, Headers: spec.Headers, Network: spec.Network, Site: spec.Site, Admitted: true}
 	if url == spec.Source && spec.BetweenServers() {

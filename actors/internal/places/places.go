@@ -18,8 +18,9 @@ type Stores struct {
 	Backends *backend.Resolver
 	// Callers replace Backends on a node that commands share; nil on a service.
 	Callers Callers
-	// Scoped returns the backends for the transfers of a namespace, in place of Backends; it may be
-	// nil. Spool is the URL of a folder that transfers always reach through Backends.
+	// Scoped, if not nil, returns the backends that the transfers of a namespace use instead of
+	// Backends. Spool is the URL of the spool folder, which transfers always reach through
+	// Backends, even if Scoped is set.
 	Scoped func(ns string) *backend.Resolver
 	Spool  string
 	// unscoped are the Backends that Scoped has replaced.
@@ -90,8 +91,9 @@ func IsOtherServer(begun, wanted string) bool {
 	return begun != "" && endpoint != "" && !strings.HasPrefix(begun, endpoint+"?")
 }
 
-// IsFree reports whether an error from Stat means that there may be no object. A store that does
-// not reveal whether the object exists will refuse to replace it.
+// IsFree reports whether an error from Stat means that the object may not exist. That includes a
+// lack of permission: a store that does not reveal whether the object exists will also refuse to
+// replace it.
 func IsFree(err error) bool {
 	return storage.KindOf(err) == storage.ErrNotFound || errors.Is(err, storage.ErrNotPermitted)
 }

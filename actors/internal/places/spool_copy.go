@@ -60,7 +60,7 @@ func (c *Copy) Write(ctx context.Context, r io.Reader) (request.Pin, error) {
 // Remove removes the content, complete or not.
 func (c *Copy) Remove(ctx context.Context) error {
 	name := locator.NameInStore(c.url)
-	// Beginning again with the same token finds an upload that was not recorded.
+	// Call Begin again with the same token, to find an upload that was started but not recorded.
 	up, err := c.store.Begin(ctx, name, storage.BeginOptions{Token: c.token, Retry: true, Since: c.since, Replace: true})
 	if err == nil {
 		err = c.store.Abort(ctx, up)

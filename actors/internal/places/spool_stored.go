@@ -8,8 +8,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// CheckStored refuses a new transfer whose source does not exist. A transfer that exists already
-// may not need its source any more.
+// CheckStored refuses a new transfer whose source does not exist. It accepts an existing transfer,
+// which might no longer need its source.
 func (s *Spool) CheckStored(ctx context.Context, spec *request.Spec) error {
 	if !locator.SchemeOf(spec.Source).IsStore() {
 		return nil

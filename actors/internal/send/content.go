@@ -15,8 +15,8 @@ import (
 	"godwit/transfer/request"
 )
 
-// pieceSize is the smallest range with a checksum of its own. If the server confirms only a part
-// of it, that part is read again.
+// pieceSize is the size of the smallest range that gets its own checksum. If the server confirms
+// only part of such a range, that part is read again to compute its checksum.
 const pieceSize = 1 << 20
 
 // Content is the content of an upload: texts and stored sources, in order. It is safe for
@@ -217,7 +217,8 @@ type reader struct {
 	closed bool
 	// failed is the error of Content.verify.
 	failed error
-	// at is the offset of the current piece, size and crc are those of its bytes so far.
+	// at is the offset of the current piece. size and crc are the length and the checksum of the
+	// piece's bytes read so far.
 	at, size int64
 	crc      uint64
 }

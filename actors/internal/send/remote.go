@@ -112,8 +112,8 @@ func (s *Remote) recheck(ctx context.Context, end int64) error {
 		_ = resp.Body.Close()
 		return nil
 	}
-	// If the date is the same, a different ETag only indicates a different server behind the same
-	// name.
+	// If Last-Modified is unchanged, a different ETag only means that a different server behind the
+	// same host name has responded.
 	if code := backend.AsError(err).Code; code == errcode.SourceChanged || code == errcode.OtherCopy && s.Request.Validator.LastModified == "" {
 		return err
 	}

@@ -92,7 +92,8 @@ func (s *Sender) Find(ctx context.Context) transfer.Event {
 	case found.Answer != nil:
 		return s.answered(ctx, found.Answer)
 	}
-	// Bytes beyond the known ones arrived with an interrupted request, and count as progress.
+	// If the server has more bytes than recorded, an interrupted request delivered them. Count them
+	// as progress.
 	s.confirmed(ctx, found.Offset, found.Expires, false)
 	return transfer.SessionFound{Offset: found.Offset, Expires: found.Expires}
 }
@@ -137,7 +138,7 @@ func (s *Sender) Digest(ctx context.Context, algorithms []string) transfer.Event
 	return transfer.Digested{SHA256: sum, Other: other, CRC64: crc.Sum64()}
 }
 
-// limiter applies the rate limit of a run to bytes from a server that are not sent.
+// limiter applies a run's rate limit to bytes that are read from a server without being sent.
 type limiter struct{ run *fetch.Run }
 
 func (l limiter) Write(p []byte) (int, error) {
@@ -205,7 +206,7 @@ func (s *Sender) confirmed(ctx context.Context, offset int64, expires time.Time,
 	}
 	crc, err := s.content.crc64(ctx, known, offset-known)
 	if err != nil {
-		// The next request fails with the error of the source.
+		// The error can be ignored, because the next request will fail with the source's error.
 		return
 	}
 	s.session.Offset = offset

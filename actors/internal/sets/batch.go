@@ -34,11 +34,12 @@ const (
 	orphanRecheck = time.Hour
 )
 
-// batchLogic executes one page of a sync run. Requests and results only change its state; advance
-// then starts or stops the work that the state calls for.
+// batchLogic executes one page of a sync run's plan. Requests and results only change its state;
+// advance then starts or stops the work that the state calls for.
 //
-// A batch of small files costs four writes: its record, the result page, its end and its deletion.
-// The sync polls the batch, so a lost message costs only time.
+// A batch of small files costs four writes: creating its record, storing the result page, recording
+// its end, and deleting its record. The sync polls the batch, so a lost message causes only a
+// delay.
 type batchLogic struct {
 	*entity
 	batchState
@@ -49,22 +50,23 @@ type batchState struct {
 	// body is nil if the batch does not exist.
 	body *recordpb.Batch
 	spec *tree.Spec
-	// entries is nil until the plan is read. finished has the entries that this batch has executed,
-	// and recorded is how many of them are in the record.
+	// entries is nil until the plan is read. finished has the entries that this batch has executed.
+	// recorded is how many of the finished entries are in the record.
 	entries, finished []tree.Entry
 	recorded          int
 	counts            tree.Counts
-	// resumed: earlier work may have been interrupted.
+	// resumed means that earlier work on the batch may have been interrupted.
 	resumed bool
 	// held means that an earlier process left the batch unfinished, and no command has resumed it.
 	held bool
-	// parked: the transfers of a paused batch are paused too.
+	// parked means that the batch is paused and its transfers have been paused too.
 	parked bool
-	// deleters wait for the deletion, if deleting is set.
+	// deleting means that the batch is being deleted. deleters are the senders that wait for the
+	// deletion.
 	deleting bool
 	deleters []*actor.PID
 
-	// step is the running step that excludes all other work, or nil.
+	// step is the running step, or nil. No other work starts while a step runs.
 	step *batchStep
 	// small copies the small files; nil unless the batch has requested a slot.
 	small *smallFiles
@@ -90,7 +92,8 @@ type batchState struct {
 
 // batchStep is a step such as reading the plan or writing the result.
 type batchStep struct {
-	// cancel is nil for a step that a deletion must wait for.
+	// cancel interrupts the step. It is nil if the step cannot be interrupted, in which case a
+	// deletion waits for it.
 	cancel context.CancelFunc
 }
 
@@ -530,7 +533,8 @@ func (l *batchLogic) remove(ctx actor.Context) {
 		discard(c)
 		l.cfg.Batches.removeTransfers(c, transfers, keepPartial)
 		return func() {
-			// Earlier writes need the body, so the batch ceases to exist only after them.
+			// Writes that are already queued still need the body, so the batch is forgotten only
+			// after they are done.
 			l.step = &batchStep{}
 			l.Queue(forgetRecord{}, batchForgotten{})
 		}

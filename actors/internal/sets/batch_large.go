@@ -22,7 +22,8 @@ import (
 // largeFile is a pending entry that an ordinary transfer copies.
 type largeFile struct {
 	id string
-	// recorded: the record names the transfer, which may therefore be created.
+	// recorded means that the batch's record has the id of the transfer, so the transfer may be
+	// created.
 	recorded bool
 	// begun means that this batch may have started the transfer, so a completed transfer belongs to
 	// this batch.
@@ -35,7 +36,7 @@ type largeFile struct {
 }
 
 type (
-	// transferRecorded is the effect that follows the write with the id of a transfer.
+	// transferRecorded is the effect that is queued after the write that records a transfer's id.
 	transferRecorded struct{ file *largeFile }
 	largeProgress    struct {
 		file   *largeFile
@@ -128,11 +129,12 @@ type largeCopy struct {
 	entry    tree.Entry
 	guard    func(context.Context) error
 	progress func(done int64, reason string)
-	// exhausted: the transfer has failed after all its retries.
+	// exhausted means that the transfer has failed after all its retries.
 	exhausted bool
 }
 
-// run settles the entry, or returns an error that affects the whole run.
+// run copies the file and sets the entry's outcome, or returns an error that affects the whole sync
+// run.
 func (c *largeCopy) run(ctx context.Context, m *mirror.Mirror) error {
 	spec, invalid := c.spec.File(c.id, &c.entry)
 	if invalid != nil {
@@ -236,7 +238,7 @@ func waitReason(s *transfer.State) string {
 	return ""
 }
 
-// fail settles the entry after an error that concerns only this file.
+// fail sets the entry's outcome after an error that concerns only this file.
 func (c *largeCopy) fail(ctx context.Context, m *mirror.Mirror, err *errcode.Error) error {
 	switch {
 	case err.Code == errcode.DestExists:

@@ -36,15 +36,15 @@ type smallFiles struct {
 	// stop is nil until the slot is granted.
 	stop  context.CancelFunc
 	began time.Time
-	// connections has an element for each connection that may be opened now; allowed also counts
-	// the open connections.
+	// connections has a token for each connection that may be opened now. allowed is the connection
+	// limit: those tokens plus the open connections.
 	connections chan struct{}
 	allowed     int
-	// change is the latest limit that is not applied yet. reducing means that a goroutine is
-	// collecting connections.
+	// change is the latest connection limit that has not been applied yet. reducing means that a
+	// goroutine is taking back connections to meet a lower limit.
 	change   *admission.ConnectionsChanged
 	reducing bool
-	// surrendered passes a connection to the goroutine that collects connections.
+	// surrendered passes a freed connection to the goroutine that is taking back connections.
 	surrendered chan struct{}
 	// moved counts the bytes that were read, settled counts the bytes of finished entries, and done
 	// counts the finished entries.
@@ -328,8 +328,8 @@ func (l *batchLogic) onSmallEnded(ctx actor.Context, msg *smallEnded) {
 	l.releaseSlot(ctx)
 }
 
-// onProblem decides whether to wait out a problem of the whole run. As for a transfer, a full or
-// unreachable store and a missing network do not use up the retries.
+// onProblem decides whether to wait and retry after an error that affects the whole run. As with a
+// transfer, a full or unreachable store and a missing network do not count against the retries.
 func (l *batchLogic) onProblem(err *errcode.Error) {
 	if l.givenUp {
 		return

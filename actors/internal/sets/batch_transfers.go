@@ -57,8 +57,10 @@ type Transfers interface {
 
 func hasCode(err error, code errcode.Code) bool { return errors.Is(err, &errcode.Error{Code: code}) }
 
-// startTransfer creates a transfer, or resumes the existing transfer with the same id. Unless begun
-// is set, an ended transfer is from an earlier batch and proves nothing about the destination.
+// startTransfer creates a transfer, or resumes the existing transfer with the same id. begun means
+// that this batch may already have started the transfer. Without begun, a completed or canceled
+// transfer is left over from an earlier batch and proves nothing about the destination, so it is
+// replaced.
 func (b *Batches) startTransfer(ctx context.Context, spec *request.Spec, begun bool) error {
 	snap, created, err := b.Transfers.Put(ctx, *spec)
 	if created {
@@ -126,7 +128,7 @@ func (b *Batches) removeTransfer(ctx context.Context, id string, keepPartial boo
 		return err
 	}
 	s := &snap.State
-	// A transfer that runs was resumed by another batch.
+	// Also keep a transfer that is still active, because another batch has resumed it.
 	if stopped := s.Phase == transfer.PhasePaused || s.Phase == transfer.PhaseFailed; keepPartial && (stopped && s.Done() > 0 || !stopped && !s.Phase.Terminal()) {
 		return nil
 	}

@@ -32,15 +32,15 @@ type completionLogic struct {
 	*entity
 	body  *recordpb.CompletionGroup
 	state completion.State
-	// exists: there is a record, or it is being created.
+	// exists means that the group has a record, or that its record is being created.
 	exists bool
 	// timer is for the next Tick, checkTimer for the next check of members.
 	timer, checkTimer *time.Timer
-	// checking: members are being checked.
+	// checking means that the members are being checked.
 	checking bool
 	// recorded is the last phase that was written, or is being written.
 	recorded completion.Phase
-	// joined is kept while the group is open.
+	// joined tracks the members that have joined. It is kept while the group is open.
 	joined *joinedMembers
 }
 
@@ -51,7 +51,8 @@ type (
 		gone  []string
 		// retried has the members that failed and are running again.
 		retried []string
-		// incomplete: some shards were moving between nodes, or some records could not be read.
+		// incomplete means that some shards were moving between nodes, or that some records could
+		// not be read.
 		incomplete bool
 	}
 	completionEvent struct{ event completion.Event }

@@ -55,7 +55,7 @@ func (l *completionLogic) execute(ctx actor.Context, effect any) {
 	}
 }
 
-// onPhaseRecorded counts decisions.
+// onPhaseRecorded updates the meter once the group's decision is recorded.
 func (l *completionLogic) onPhaseRecorded(phase completion.Phase) {
 	switch {
 	case phase == completion.PhaseTriggered:
@@ -150,7 +150,8 @@ func (l *completionLogic) askTask(ctx actor.Context, id string) {
 	})
 }
 
-// adopt moves failed members of the parent to this group and retries them.
+// adopt moves failed members to this group from its parent, the group that it retries, and retries
+// those members.
 func (l *completionLogic) adopt(ctx actor.Context, ids []string) {
 	report, id := l.Reporter(ctx), l.At.ID
 	l.Go(ctx, func(c context.Context) any {

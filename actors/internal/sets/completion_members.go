@@ -9,7 +9,8 @@ import (
 	"godwit/transfer/completion"
 )
 
-// pageMembers is how many members the record of an open group has before they move to a page.
+// pageMembers is how many members the record of an open group holds before they are moved to a
+// separate record, called a page.
 const pageMembers = 1000
 
 // joinedMembers has the members of an open group, organized by where they are recorded.
@@ -18,8 +19,8 @@ type joinedMembers struct {
 	pages []string
 	// recent are members that are in no page, in the order of joining.
 	recent []string
-	// inMarkers means that the record is from an older version and lists no members; each member
-	// has a marker instead.
+	// inMarkers means that the group's record was written by an older version and lists no members.
+	// Each member has a separate marker record instead.
 	inMarkers bool
 }
 

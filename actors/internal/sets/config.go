@@ -44,7 +44,8 @@ type Config struct {
 	NewScope func() *owner.Scope
 	// Lists receives [Listed] for each record.
 	Lists *actor.PID
-	// OnDemand: syncs and batches of an earlier incarnation wait until a user resumes them.
+	// OnDemand means that syncs and batches of an earlier incarnation wait until a user resumes
+	// them.
 	OnDemand bool
 	// Stores has the backends of syncs, and Pages their pages.
 	Stores places.Stores

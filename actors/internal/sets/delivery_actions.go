@@ -23,8 +23,8 @@ type Actions struct {
 	Channel func(name string) (request.Webhook, bool)
 	// Member renders a member of a group for Finished.
 	Member func(*record.Snapshot) ([]byte, error)
-	// Finished returns the event for a finished group with all members. Summary returns the event
-	// with a link to the members instead.
+	// Finished returns the event for a finished group, including all its members. Summary returns
+	// the same event with a link to the members instead.
 	Finished func(id string, at time.Time, c *Completion, members [][]byte) (webhook.Event, error)
 	Summary  func(id string, at time.Time, c *Completion) (webhook.Event, error)
 	// Notice returns the event for a notification, or for the task of a sync.

@@ -41,7 +41,8 @@ type report struct {
 	counted int
 }
 
-// newReport shows a group as it was when it fired, so that every delivery has the same content.
+// newReport returns a report of the group as it was when it fired, so that every delivery has the
+// same content.
 func newReport(c *Completion, taskID string) *report {
 	c.State.Phase, c.State.TaskID, c.State.Finished, c.State.Err, c.ETag = completion.PhaseTriggered, taskID, time.Time{}, nil, ""
 	c.Task = &Task{State: task.State{ID: taskID, Phase: task.PhaseRunning}}
@@ -49,8 +50,8 @@ func newReport(c *Completion, taskID string) *report {
 	return &report{group: c}
 }
 
-// count counts a member from its record, because a group with a new owner may not have finished its
-// own count.
+// count adds a member to the counts, based on the member's record. The group's own counts are not
+// used, because they may be incomplete if the group has a new owner.
 func (r *report) count(member *transfer.State) {
 	switch member.Phase {
 	case transfer.PhaseCompleted:

@@ -191,8 +191,8 @@ func (e *entity) answer(to *actor.PID, show func() proto.Message) {
 	}})
 }
 
-// save writes the record with the current state, so that one write replaces all pending writes up
-// to the deletion of the record.
+// save writes the record with the current state. This one write covers all queued writes, up to a
+// queued deletion of the record, if any.
 func (e *entity) save(ctx actor.Context) {
 	end := slices.Index(e.Pending, any(forgetRecord{}))
 	if end < 0 {

@@ -34,7 +34,8 @@ type groupLogic struct {
 	// members has the members that have not ended. complete means that all members are known.
 	members  *group.Members
 	complete bool
-	// reports has the last report of each member; step counts reports.
+	// reports has the last report of each member. step is a sequence number that increases with
+	// each report.
 	reports map[string]memberReport
 	step    uint64
 	// revoking has the members with a pending request to give up their turn.
@@ -45,14 +46,14 @@ type groupLogic struct {
 	// timer is for the next count, nil if there is none; due is its time.
 	timer *time.Timer
 	due   time.Time
-	// nextPlan is the earliest time at which reports may trigger another plan. planScheduled means
-	// that a plan is scheduled for that time.
+	// nextPlan is the earliest time at which reports may cause the turns to be planned again.
+	// planScheduled means that this planning is scheduled for that time.
 	nextPlan      time.Time
 	planScheduled bool
 }
 
-// memberReport is the last report of a member. Reports may be out of order, and a granted turn
-// counts before it is confirmed.
+// memberReport describes the last report of a member. Reports may arrive out of order. A member is
+// considered to have its turn as soon as the turn is granted, even before the member confirms it.
 type memberReport struct {
 	source   string
 	sequence uint64
@@ -65,9 +66,10 @@ type memberReport struct {
 // countedReply is a reply that waits until the members are counted.
 type countedReply struct {
 	to *actor.PID
-	// remove: the group is removed if it has no members.
+	// remove means that the group is to be removed if it has no members.
 	remove bool
-	// move is a change that depends on the other members; nil for none.
+	// move is a request to move a member within the group's order, which depends on the other
+	// members. It is nil for other requests.
 	move *message.EntityRequest
 	// early means that the request arrived during a count, which may have missed some members.
 	early bool
@@ -266,8 +268,8 @@ func (l *groupLogic) change(ctx actor.Context, r *message.EntityRequest, to *act
 		return staleGroup(l.At.ID)
 	}
 	if c.GetMove() != nil && !counted {
-		// A transfer is accepted before it is reported to its group, so count all members before
-		// moving one.
+		// A transfer is accepted before it is reported to its group, so the group may not know all
+		// its members yet. Count them before moving one.
 		l.answerCountedLater(ctx, countedReply{to: to, move: r})
 		return nil
 	}

@@ -72,8 +72,8 @@ func (l *groupLogic) onCounted(ctx actor.Context, msg *counted) {
 		if h.step > msg.step {
 			continue
 		}
-		// A member that confirmed its turn but no longer has it lost the turn along with its
-		// previous owner.
+		// If a member has confirmed its turn but no longer has it, the turn was lost with the
+		// member's previous owner.
 		h.granted = h.granted && !h.confirmed && !m.Turn
 		l.put(*m, h)
 	}

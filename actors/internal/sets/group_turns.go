@@ -13,9 +13,9 @@ import (
 
 // Granting and revoking the turns of a transfer group.
 
-// A plan examines every member that has a turn or is paused, and each of those members sends
-// reports. Several reports therefore share one plan: each plan is followed by a pause of
-// planPauseFactor times its duration.
+// Planning the turns examines every member that has a turn or is paused, and each of those members
+// sends reports. To avoid planning once per report, each plan is followed by a pause of
+// planPauseFactor times its duration, and the reports that arrive meanwhile share the next plan.
 const (
 	planPauseFactor = 10
 	maxPlanPause    = time.Second

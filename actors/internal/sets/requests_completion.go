@@ -92,7 +92,8 @@ func (s *Requests) RetryCompletion(ctx context.Context, id string) (Completion, 
 			failed = append(failed, member)
 		}
 	}
-	// An older group with this id has retried an earlier parent.
+	// A group with this id may be left over from the retry of an earlier parent group. By default,
+	// replace it.
 	op := message.OpCreateAgain
 	last, err := s.Completion(ctx, completion.RetryID(parent.Spec))
 	if err == nil && !last.State.Created.Before(parent.Created) {

@@ -91,7 +91,8 @@ func Rejoin(ctx context.Context, s *Requests, t *transfer.State) error {
 	return withFieldName(err, "completionGroup")
 }
 
-// mayJoin refuses a transfer that is a member of an undecided group.
+// mayJoin returns an error if the transfer is a member of a completion group that has not decided
+// its outcome yet.
 func (s *Requests) mayJoin(ctx context.Context, t *transfer.State, id string) error {
 	if t.Spec.CompletionGroup == id {
 		return nil

@@ -33,7 +33,7 @@ type syncLogic struct {
 	work   *recordpb.SyncWork
 	// held means that an earlier process left the sync unfinished, and no command has resumed it.
 	held bool
-	// parked: the batches of a paused run are paused too.
+	// parked means that the run is paused and its batches have been paused too.
 	parked bool
 	worker *syncWorker
 	timer  *time.Timer
@@ -116,8 +116,8 @@ func (l *syncLogic) nextRun() time.Time {
 	return l.state.NextRun
 }
 
-// deadline returns the time of the second scheduled run after the last success, or zero if the sync
-// runs only on request.
+// deadline returns when the sync becomes overdue, which is the time of the second scheduled run
+// after the last success. It returns zero if the sync runs only on request.
 func (l *syncLogic) deadline() time.Time {
 	if l.nextRun().IsZero() || l.work.GetRemoving() {
 		return time.Time{}
@@ -303,7 +303,8 @@ func (l *syncLogic) cancel() {
 	}
 }
 
-// approve resumes a held run with its deletions. A nonzero number identifies the run.
+// approve resumes a run that is waiting for approval of its deletions, and lets it execute them. A
+// nonzero number identifies the run.
 func (l *syncLogic) approve(number int64) *errcode.Error {
 	last := l.state.Last()
 	switch {

@@ -18,12 +18,15 @@ import (
 )
 
 const (
-	// batchesPerNode keeps a node busy while its batches begin and end, which takes several requests to
-	// the state store.
+	// batchesPerNode is how many batches of a run are active on each node. More than one is needed
+	// to keep the node busy, because starting and ending a batch takes several requests to the
+	// state store.
 	batchesPerNode = 3
-	// reservePerNode is the number of batches that one write of the record names in advance.
+	// reservePerNode is how many extra batch ids per node one write of the sync's record reserves
+	// in advance.
 	reservePerNode = 6
-	// maxWindow bounds the pages between the oldest unfinished batch and the newest.
+	// maxWindow limits the number of pages between the oldest unfinished batch and the newest
+	// batch.
 	maxWindow = 256
 	// batchPoll is how often batches are asked for their progress.
 	batchPoll = 250 * time.Millisecond
@@ -31,13 +34,15 @@ const (
 	syncCheckpoint = 2 * time.Second
 )
 
-// dealer passes once over the table of a run. It gives each page with work to a batch, and appends
-// the resulting pages, in order, to the table of finished pages.
+// dealer distributes the pages of a run to batches. It passes once over the run's table, which
+// lists the pages. It gives each page that has work to a batch, and appends the resulting pages, in
+// order, to the table of finished pages.
 type dealer struct {
 	*syncWorker
 	done tree.Table
-	// queue has the next references of the table, and last is the last path in queue. position
-	// counts the references that were taken from queue, and taken has their totals.
+	// queue has the next page references from the table, and last is the last path in queue.
+	// position is how many references have been taken from queue, and taken is the sum of their
+	// counts.
 	queue    []tree.PageRef
 	last     string
 	position int64
@@ -52,7 +57,8 @@ type dealer struct {
 
 // dealtPage is a page with its batch.
 type dealtPage struct {
-	// ref is the plan of the batch, and then the result.
+	// ref refers to the page with the batch's plan until the batch ends, and to the page with its
+	// result afterwards.
 	ref tree.PageRef
 	// batch is nil for a page without work.
 	batch *recordpb.SyncBatch
@@ -102,7 +108,7 @@ func (w *syncWorker) deal(ctx context.Context, planned <-chan planProgress) *err
 	}
 }
 
-// adopt takes over the progress of the plan.
+// adopt copies the planner's progress into the run.
 func (d *dealer) adopt(plan *tree.Run) {
 	run := &d.run
 	d.dirty = d.dirty || run.Cursor.After != plan.Cursor.After
@@ -113,7 +119,8 @@ func (d *dealer) adopt(plan *tree.Run) {
 	}
 }
 
-// round collects results, names new batches, records both, and then creates the batches.
+// round collects the results of batches and assigns ids to new batches. It writes both to the
+// sync's record, and only then creates the new batches.
 func (d *dealer) round(ctx context.Context) *errcode.Error {
 	named := false
 	if !d.run.DryRun {
@@ -219,8 +226,9 @@ func (d *dealer) batchOf(p *dealtPage) (*recordpb.Batch, *errcode.Error) {
 	}, nil
 }
 
-// fill takes pages from the table while there is capacity, and reports whether it has named a
-// batch. It always takes the pages whose batches an earlier worker has named.
+// fill takes pages from the table while there is capacity for more batches, and reports whether it
+// has assigned a new batch id. Pages to which an earlier worker has already assigned a batch are
+// taken regardless of capacity.
 func (d *dealer) fill(ctx context.Context) (named bool, err *errcode.Error) {
 	for d.position < d.run.Table.Len() {
 		if len(d.queue) == 0 {
@@ -285,8 +293,9 @@ func (d *dealer) load() (byNode map[string]int, open, nodes int) {
 	return byNode, open, nodes
 }
 
-// hasRoom reports whether another batch may be named. Batches are named in advance if the record
-// must be written anyway, and enough of the table remains to balance the nodes afterwards.
+// hasRoom reports whether another batch may be assigned. Extra batches are assigned in advance if
+// writing is set, which means that the record must be written anyway, and if enough pages remain to
+// balance the nodes afterwards.
 func (d *dealer) hasRoom(writing bool) bool {
 	_, open, nodes := d.load()
 	if d.state.Spec.Template.HasOwnRate() { // each batch applies the whole limit
@@ -298,8 +307,8 @@ func (d *dealer) hasRoom(writing bool) bool {
 	return open < batchesPerNode*nodes
 }
 
-// assign gives a page its recorded batch, which is at or before the index known. If there is no
-// such batch and the page has work, it names a new batch.
+// assign gives a page its batch. If d.work.Open[known] is the batch that was recorded for this
+// page, that batch is used. Otherwise, if the page has work, assign adds a batch with a new id.
 func (d *dealer) assign(ctx context.Context, p *dealtPage, known int) (isNew bool, err *errcode.Error) {
 	if known >= 0 && d.work.Open[known].GetPage() == d.position {
 		if p.batch = d.work.Open[known]; !p.open() {

@@ -18,8 +18,8 @@ import (
 const (
 	// slowPage is the time after which a page with work is closed even if it is not full.
 	slowPage = 700 * time.Millisecond
-	// In a cluster, the first smallPages pages end after about smallPagePaths paths with work, so that
-	// a small sync uses all nodes.
+	// In a cluster, each of the first smallPages pages is closed after about smallPagePaths paths
+	// that need work, so that even a small sync has enough pages for all nodes.
 	smallPages     = 64
 	smallPagePaths = 100
 )
@@ -104,8 +104,9 @@ func (w *syncWorker) specOfRun() *tree.Spec {
 	return &spec
 }
 
-// abort stops the batches of a run and returns the run's end. The index keeps the entries that the
-// run has finished, and the earlier entries of the paths that it has not reached.
+// abort stops the batches of a run and returns how the run ended. The sync's index keeps the new
+// entries for the paths that the run has finished, and the earlier entries for the paths that it
+// has not reached.
 func (w *syncWorker) abort(ctx context.Context) *runEnd {
 	end := &runEnd{status: tree.Status(w.work.GetEnding()), index: w.state.Index}
 	err := w.deal(ctx, nil)

@@ -48,7 +48,7 @@ type syncWorker struct {
 	dirty bool
 }
 
-// runEnd is how a run has ended, and the index that it leaves.
+// runEnd describes how a run has ended, and holds the resulting index.
 type runEnd struct {
 	status tree.Status
 	reason string
@@ -199,7 +199,8 @@ func hashID(sync, prefix string, parts ...any) string {
 	return namespace.Qualify(namespace.Of(sync), prefix+"_"+strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(sum[:15])))
 }
 
-// syncTaskID returns the id of a task for the end of a run. A held run ends again after its approval.
+// syncTaskID returns the id of a task that reports the end of a run. A run that is held for
+// approval ends twice: once when it is held, and again after the approval.
 func syncTaskID(s *tree.State, run *tree.Run, purpose string) string {
 	return hashID(s.Spec.Name, "sync", s.Spec.Name, s.Created.UnixNano(), run.Number, run.Step, purpose)
 }

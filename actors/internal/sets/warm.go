@@ -24,8 +24,9 @@ const failureRoom = 1024
 // warmLogic runs one warm set; see package warm. This file has its record and its requests,
 // warm_run.go has its runs, and warm_work.go has the work of its goroutines.
 //
-// The record names each download from before its creation until its end, and each old version until
-// it is removed. The next owner therefore finds everything that a crash leaves behind.
+// Each download is added to the record before it is created, and stays there until it ends. Each
+// old version stays in the record until it is removed. The next owner therefore finds everything
+// that a crash leaves behind.
 type warmLogic struct {
 	*entity
 	state warm.State
@@ -35,7 +36,7 @@ type warmLogic struct {
 	message *recordpb.WarmState
 	// check is the part of the run that finds downloads; nil when that is over.
 	check *warmCheck
-	// stopping: requests are held until the downloads have been canceled.
+	// stopping means that the downloads are being canceled. Requests are held until that is done.
 	stopping bool
 	// timer starts the next run, and checkpoint triggers the recording of results.
 	timer, checkpoint *time.Timer
@@ -80,7 +81,8 @@ func (l *warmLogic) revert() (err error) {
 
 func (l *warmLogic) encode() (proto.Message, error) { return l.body, nil }
 
-// seal queues a write of the state, unless fewer than room bytes of the record would remain free.
+// seal encodes the state and queues a write. It returns an error instead if that would leave fewer
+// than room bytes free in the record.
 func (l *warmLogic) seal(room int) *errcode.Error {
 	body, err := record.SealWarmSet(&l.state, l.message, l.cfg.Records.Sealer)
 	if err != nil {
@@ -186,7 +188,7 @@ func (l *warmLogic) create(r *message.EntityRequest, to *actor.PID) *errcode.Err
 	return nil
 }
 
-// respond responds with the last commit, once that is recorded.
+// respond responds with the last committed state, once that state has been written.
 func (l *warmLogic) respond(to *actor.PID) {
 	body := l.body
 	l.answer(to, func() proto.Message { return body })

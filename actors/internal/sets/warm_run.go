@@ -19,8 +19,8 @@ const (
 	// warmCheckpoint is how long results are collected before they are recorded, and how long
 	// downloads wait for the checks of other items.
 	warmCheckpoint = 2 * time.Second
-	// warmPatience is how long unfinished checks may delay a due run, counted from their last
-	// result.
+	// warmPatience is how long unfinished checks may delay the next run once it is due. It is
+	// measured from the last result of a check.
 	warmPatience = 10 * time.Second
 )
 
@@ -32,8 +32,8 @@ type warmCheck struct {
 	// while the list is read.
 	open     int
 	progress time.Time
-	// found has the downloads that are still to be created; admitted has the sizes of the other
-	// downloads.
+	// found has the downloads that are still to be created. admitted has the sizes of the downloads
+	// that were already accepted, by item index.
 	found    []warmDownload
 	admitted map[int]int64
 }
@@ -136,7 +136,7 @@ func (l *warmLogic) advance(ctx actor.Context) {
 	l.begin()
 }
 
-// findDownloads finds out which downloads the previous owner has named but not created.
+// findDownloads determines which downloads the previous owner recorded but did not create.
 func (l *warmLogic) findDownloads(ctx actor.Context) {
 	work, run, named := l.work(), l.state.Run, l.state.Pending()
 	if !l.state.Running || l.state.Fetching {
@@ -285,7 +285,7 @@ func (l *warmLogic) startDownloads() {
 	}
 }
 
-// finishCheck continues a run whose downloads all exist.
+// finishCheck ends the checking part of a run, once all its downloads have been created.
 func (l *warmLogic) finishCheck(check *warmCheck) {
 	if check != l.check {
 		return

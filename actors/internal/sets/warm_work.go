@@ -229,8 +229,9 @@ func (w *warmWork) check(ctx context.Context, d *warmDownload) (warm.Outcome, *e
 	return "", nil
 }
 
-// create creates downloads until the context wanted ends. It never abandons a request, because the
-// download might then appear after the set has canceled its downloads.
+// create creates downloads, and stops starting new ones when the context wanted ends. It never
+// abandons a request in progress, because that download might then appear after the set has
+// canceled its downloads.
 func (w *warmWork) create(ctx, wanted context.Context, run string, downloads []warmDownload) *warmCreated {
 	group := w.spec.Group
 	group.ID = run

@@ -13,9 +13,9 @@ import (
 // its deadline. It has no actor meanwhile, so the shard wakes it. The wake time is recorded, so
 // that every node knows it.
 //
-// A whole list of transfers may be due at the same moment. A shard therefore wakes one transfer at
-// a time: actors for all of them would exhaust the memory, and their writes would delay the node's
-// lease.
+// A great many transfers may be due at the same moment. Starting actors for all of them would
+// exhaust the memory, and their writes would delay the renewal of the node's lease. A shard
+// therefore wakes one transfer at a time.
 
 const (
 	// wakeRetryDelay is the delay before waking a transfer again if it did nothing, for example

@@ -28,8 +28,8 @@ type Config struct {
 	Index Index
 	// Summaries has the ended records of the node; it may be nil.
 	Summaries *index.Summaries
-	// Verifying has an element for each shard that reads the records of unverified summaries; its
-	// capacity is their limit.
+	// Verifying is a semaphore that limits how many shards may read the records of unverified
+	// summaries at the same time.
 	Verifying chan struct{}
 	// ReadTimeout is the timeout for reading the record of an unknown transfer.
 	ReadTimeout time.Duration

@@ -111,8 +111,9 @@ func (s *shard) refuseEntity(ctx actor.Context, sender *actor.PID, err *errcode.
 	}
 }
 
-// onEntityOwned makes an entity wait until the previous owner of its record has ended, because
-// until then that node may respond to members, or run a task, without writing.
+// onEntityOwned makes an entity wait until the previous owner of its record has ended. Until then,
+// that owner could still respond to members or run a task, since neither requires writing the
+// record.
 func (s *shard) onEntityOwned(ctx actor.Context, msg *sets.Owned) {
 	if r := s.entities[msg.At]; r != nil && r.pid != nil {
 		r.owner = msg.Owner

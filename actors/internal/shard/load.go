@@ -23,13 +23,13 @@ import (
 const rereadDelay = time.Second
 
 // turnGrace is how long a member of a transfer group keeps its turn after its node has ended.
-// During that time the member does not ask the group, whose node may have ended too. After that
-// time, the group's schedule may have closed the group.
+// Within that time the member resumes without asking the group, whose node may have ended too.
+// After that time it must ask, because the group's schedule may no longer allow it to run.
 const turnGrace = 30 * time.Second
 
 type (
-	// listed is an entry from a record, with the other owner that still has the record, or nil.
-	// mayResume means that the transfer no longer needs to wait.
+	// listed is the index entry built from a transfer's record. owner is the other owner that still
+	// has the record, or nil. mayResume means that the transfer no longer needs to wait.
 	listed struct {
 		entry     index.Entry
 		owner     *ownership.Owner
@@ -47,8 +47,8 @@ type (
 	}
 	// recordsRead has records that were read again.
 	recordsRead struct{ records []listed }
-	// ownersDue starts a check whether the owners of waiting records have ended; ownersEnded has
-	// those that have.
+	// ownersDue starts a check of whether the other owners that still hold records of this shard
+	// have ended. ownersEnded lists the owners that have ended.
 	ownersDue   struct{}
 	ownersEnded struct{ owners map[ownership.Owner]bool }
 )
@@ -211,7 +211,8 @@ func (s *shard) reportEndAgain(e *index.Entry) {
 	}
 }
 
-// checkOwnersLater schedules a check whether the owners of waiting records have ended.
+// checkOwnersLater schedules a check of whether the other owners that still hold records of this
+// shard have ended.
 func (s *shard) checkOwnersLater(ctx actor.Context) {
 	if !s.ownerCheckScheduled {
 		s.ownerCheckScheduled = true

@@ -17,9 +17,10 @@ type (
 	Movable bool
 )
 
-// mayMove reports whether a move would interrupt nothing but the given transfers: no delivery of a
-// task, no group, and no transfer that is being published without a slot. No new record may be in
-// the middle of being written either, because the interrupted transfers would wait for that write.
+// mayMove reports whether moving the shard would interrupt only the given transfers. It must not
+// interrupt the delivery of a task, a group, or a transfer that is being published without a slot.
+// The shard also cannot move while a new record is being written, because the interrupted transfers
+// would have to wait for that write.
 func (s *shard) mayMove(resumable []string) Movable {
 	for _, r := range s.entities {
 		if r.pid != nil {

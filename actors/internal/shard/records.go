@@ -192,14 +192,15 @@ func (s *shard) show(ctx actor.Context, t *transferRow, msg *message.Get, sender
 	}
 }
 
-// endRead is an ended transfer as recorded. The shard may not know of its end yet.
+// endRead carries an ended transfer that was read from its record. The shard may not know yet that
+// the transfer has ended.
 type endRead struct {
 	get    *message.Get
 	result *message.Result
 }
 
-// onEndRead forwards the request to the transfer's actor if the actor is running, because the end
-// must not be shown before the destination is free.
+// onEndRead responds with the ended transfer, unless its actor is still running. In that case the
+// actor gets the request, because the end must not be shown before the destination is free.
 func (s *shard) onEndRead(ctx actor.Context, msg *endRead) {
 	if t := s.transfers[msg.get.ID]; t != nil && t.pid != nil && !t.stopping && !t.restarting {
 		s.deliver(ctx, t, msg.get, ctx.Sender())

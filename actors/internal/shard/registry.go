@@ -26,12 +26,13 @@ type registry struct {
 	self        ownership.Owner
 	shardConfig *Config
 	topology    placement.Topology
-	// keeper acquires and releases shards until the scope keeping ends. It is nil while the node is
-	// fenced, and without a cluster. complete means that this node has all its shards.
+	// keeper acquires and releases shards. It runs in the scope stored in the field keeping, and is
+	// nil if the node is fenced or has no cluster. complete means that this node has all its
+	// shards.
 	keeper   *ownership.Keeper
 	keeping  *owner.Scope
 	complete bool
-	// loaded: all shards are loaded.
+	// loaded means that all shards are loaded.
 	loaded bool
 	shards map[int]*shardRow
 	// spawned counts started actors, so that their names are unique.
@@ -46,8 +47,9 @@ type registry struct {
 	permits     int
 	urgent      map[int]bool
 	loadWaiters []*actor.PID
-	// unreadEnded are the ended transfers of [Config], until this node is fenced. Held requests
-	// wait until their records are read.
+	// unreadEnded has the ended transfers from [RegistryConfig.Ended], whose records are read only
+	// on demand. It is used until this node is fenced. Requests that need such records are held
+	// until the records are read.
 	unreadEnded *index.Ended
 	held        []message.Held
 	// index has all transfers of this node.
@@ -191,7 +193,8 @@ func (r *registry) forward(ctx actor.Context, msg message.ForTransfer) bool {
 // onCreate refuses a second writer for a destination, and forwards the request otherwise.
 func (r *registry) onCreate(ctx actor.Context, msg *message.Create) {
 	if r.cfg.Alone && !r.allLoaded() {
-		// The writers are not known yet. (In a cluster they are never known for certain.)
+		// The node does not know yet which transfers write to which destinations. (In a cluster it
+		// never knows for certain.)
 		ctx.Respond(&message.Result{Err: record.NotHere(msg.ID)})
 		return
 	}
@@ -275,7 +278,7 @@ func (r *registry) answerStopped(ctx actor.Context) {
 	r.stopWaiters = nil
 }
 
-// reportedRunning is the limit for running transfers in a lease.
+// reportedRunning is the maximum number of running transfers that a lease lists.
 const reportedRunning = 256
 
 func (r *registry) onReportRunning(ctx actor.Context) {

@@ -21,9 +21,10 @@ type RegistryConfig struct {
 	Records *record.Store
 	// Ended are transfers whose records are only read when they are needed; nil for none.
 	Ended *index.Ended
-	// Summarize: summaries of ended records are kept in the store, and read in place of the records.
+	// Summarize means that summaries of ended records are kept in the store, and are read in place
+	// of the records.
 	Summarize bool
-	// SkipWarmSets: the node runs for one command, and leaves warm sets to a service.
+	// SkipWarmSets means that the node runs for one command, and leaves warm sets to a service.
 	SkipWarmSets bool
 	Nodes        *ownership.Nodes
 	// Owners receives the owners of all shards.

@@ -61,8 +61,9 @@ func (r *registry) listKeys(ctx actor.Context, shards []int) {
 	})
 }
 
-// listsByFolder reports whether some new shards are a small part of a store with more than one
-// page of keys, as estimated from the other shards of this node.
+// listsByFolder reports whether to list the folder of each new shard separately, instead of listing
+// the whole store. It does so if the new shards are at most a quarter of all shards and the store
+// has more than one page of keys, as estimated from this node's other shards.
 func (r *registry) listsByFolder(shards int) bool {
 	others := len(r.shards) - shards
 	return shards <= record.Shards/4 && others > 0 && r.index.Len()*record.Shards/others > record.ListPage

@@ -53,8 +53,9 @@ type shardRow struct {
 	readsRest bool
 	// gained is when this node acquired the shard.
 	gained time.Time
-	// finish is the number of the orders to release the shard, 0 for none. restart means that the
-	// node has acquired the shard again, and starts it once its actor has ended.
+	// finish is the Number of the ownership.Orders that asked to release the shard, or 0 if there
+	// were none. restart means that the node has acquired the shard again, and will start it once
+	// its old actor has ended.
 	finish  uint64
 	restart bool
 	// permitted means that the shard has a permit and is loading its records.

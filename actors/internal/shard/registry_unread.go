@@ -13,10 +13,10 @@ import (
 )
 
 // A node that runs for one command should not have to read thousands of old records first. The
-// records in [Config.Ended] are read only when a request concerns their shard.
+// records in [RegistryConfig.Ended] are read only when a request concerns their shard.
 
-// readOverdue reads the records of transfers that must be deleted. Most commands exit before it is
-// sent.
+// readOverdue makes the registry read the records of expired transfers, so that they can be
+// deleted. Most commands exit before it is sent.
 type readOverdue struct{}
 
 // overdueDelay is the time until the first readOverdue, and overdueInterval is the time between two
@@ -26,7 +26,8 @@ const (
 	overdueInterval = time.Hour
 )
 
-// leaveUnread removes the keys of records that need not be read yet.
+// leaveUnread moves the keys of records that need not be read yet to run.unread, and returns the
+// other keys.
 func (r *registry) leaveUnread(run *shardRow, keys []string) (rest []string) {
 	for _, key := range keys {
 		if r.unreadEnded.Has(key) {

@@ -41,7 +41,7 @@ type shard struct {
 	waking   waking
 	// spawned counts started actors, so that their names are unique.
 	spawned int
-	// leaving: the shard is being released or stopped, and starts nothing new.
+	// leaving means that the shard is being released or stopped, and starts nothing new.
 	leaving bool
 	// postponedStop is the request to leave, until it is passed on to the transfers; see
 	// stopTransfers.
@@ -58,8 +58,8 @@ type transferRow struct {
 	child
 	// entry is shared with the index, so it is replaced instead of modified; see edit.
 	entry *index.Entry
-	// otherOwner still owns the record although this node has the shard, nil if there is none; see
-	// [ownership.Claims].
+	// otherOwner is the node that still owns the record although this node has the shard, or nil;
+	// see [ownership.Claims].
 	otherOwner *ownership.Owner
 	// created caches the record from its creation until an actor takes it, so that the record need
 	// not be read.
@@ -306,8 +306,8 @@ func (s *shard) onChanged(ctx actor.Context, msg *job.Changed) {
 	case t.entry.CompletionGroup() != "":
 		t.entry.Joined, t.adding = false, true
 	}
-	// A running transfer that moves to a different group keeps running with a turn there, until
-	// that group revokes the turn.
+	// A running transfer that moves to a different group keeps its turn, and so keeps running,
+	// until the new group revokes the turn.
 	t.entry.Turn = before.Turn
 	if before.Group() != t.entry.Group() {
 		t.entry.Turn = t.entry.Group() != "" && t.entry.Runs()
@@ -343,7 +343,7 @@ func (s *shard) reportToSets(ctx actor.Context, before *index.Entry, t *transfer
 func (s *shard) onIdle(ctx actor.Context, msg *job.Idle) {
 	t, ok := s.transfers[msg.ID]
 	if ok && t.entry.Turn && !t.entry.WantsSlot {
-		// All work in flight has ended only at this point.
+		// Report to the group only now, when all of the transfer's work in flight has ended.
 		s.reportToGroup(ctx, t)
 	}
 	if !ok || !t.isIdle(ctx, msg.LastSeen) {

@@ -191,8 +191,8 @@ func TestLoad(t *testing.T) {
 	})
 }
 
-// TestTurnKept has a member with a turn fail, and request its turn again after the backoff is
-// already over. The member must run.
+// TestTurnKept checks that a member runs again if it fails while it has its turn, and requests the
+// turn again only after its backoff has already elapsed.
 func TestTurnKept(t *testing.T) {
 	inShard(t, func(w *fixture) {
 		w.write(request.Spec{ID: "a", Group: "q"}, transfer.PhaseQueued, "dead")

@@ -17,9 +17,9 @@ func (s *shard) onStopAll(ctx actor.Context, msg *message.StopAll) {
 	s.maybeLeave(ctx)
 }
 
-// stopTransfers passes the request to leave on to the transfers. The shard cannot leave while a new
-// record is being written, and that write may wait behind a long list. Until then, the shard's
-// transfers keep running.
+// stopTransfers forwards the shard's stop request to its transfers. The shard cannot leave while a
+// new record is being written, and that write may be queued behind many others. So if the node is
+// not stopping, the transfers keep running until that write is done.
 func (s *shard) stopTransfers(ctx actor.Context) {
 	msg := s.postponedStop
 	if msg == nil || msg.NodeStays && s.creates() {

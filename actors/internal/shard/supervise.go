@@ -51,8 +51,8 @@ func (s *shard) HandleFailure(sys *actor.ActorSystem, sup actor.Supervisor, chil
 	}))
 }
 
-// countCrash counts a crash. Only time resets the count, because a transfer may wait in the queue
-// between two crashes.
+// countCrash counts a crash. The count is reset only by the passing of time, because a transfer may
+// wait in the queue between two crashes.
 func (t *transferRow) countCrash(now time.Time) int {
 	if t.crashed != nil && now.Sub(*t.crashed) > owner.Memory {
 		t.crashes = 0

@@ -16,9 +16,9 @@ import (
 	"godwit/transfer"
 )
 
-// A member of a transfer group requests a slot only while it has its turn. The shard reports each
-// change to the group, which also checks its members regularly. A member whose record says that it
-// runs still has its turn: see turnGrace.
+// A member of a transfer group requests a slot only while the group has given it a turn. The shard
+// reports each change of a member to the group, which also checks its members regularly. After a
+// takeover, a member that is recorded as running keeps its turn for a limited time; see turnGrace.
 
 // onTurn applies a decision of the group. A running transfer that loses its turn stops immediately
 // and waits again; its bytes are kept.

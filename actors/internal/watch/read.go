@@ -101,7 +101,8 @@ type stream struct {
 	body io.ReadCloser
 	last bool
 	// first is the initial offset. fetchedBy is the node that fetches the transfer for its readers,
-	// "" if there is none. asked is the node that knows this reader under name.
+	// or "" if there is none. asked is the node to which this reader last sent a request, and name
+	// identifies the reader to that node.
 	first            int64
 	fetchedBy, asked string
 	name             string

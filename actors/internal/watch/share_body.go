@@ -58,8 +58,8 @@ func (b *body) Close() error {
 	return nil
 }
 
-// acquire waits a short time for a buffer. It must not wait longer, because transfers with a
-// buffer may wait for memory that this transfer holds.
+// acquire waits a short time for a buffer. Waiting longer could deadlock, because the transfers
+// that hold the buffers may be waiting for memory that this transfer holds.
 func (b *body) acquire() bool {
 	if !b.hasBuffer {
 		select {

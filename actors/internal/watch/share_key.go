@@ -12,13 +12,13 @@ import (
 	"godwit/transfer/remote"
 )
 
-// maxChanges is how many times a transfer may have restarted and still share a download. The limit
-// keeps a transfer from failing because of other transfers' wrong checksums.
+// maxChanges is how many times a transfer may have started over and still share a download. Beyond
+// that it fetches for itself, so that it cannot fail because of other transfers' wrong checksums.
 const maxChanges = 1
 
-// keyOf returns the key of a transfer's request; transfers with equal keys get the same response.
-// It returns nil for a transfer that does not share, because its response may be private, or its
-// bytes arrive at a different rate or in a different order.
+// keyOf returns a key for a transfer's request, such that transfers with equal keys get the same
+// response. It returns nil for a transfer that must not share a download, because its response may
+// be private, or because it receives its bytes at a different rate or in a different order.
 func keyOf(s *transfer.State) []byte {
 	spec := &s.Spec
 	switch {
@@ -33,7 +33,8 @@ func keyOf(s *transfer.State) []byte {
 	}
 	network := spec.Network
 	network.FirstByteTimeout = 0
-	// Transfers that found changed content or a wrong checksum share only among themselves.
+	// The key includes s.Changes, so that transfers that found changed content or a wrong checksum
+	// share only among themselves.
 	headers := append([]remote.Header{}, spec.Headers...) // a record has nil in place of none
 	fields := []any{spec.Source, headers, network, s.Changes}
 	if spec.Settings.Local != "" { // commands may differ in their logins and trusted CAs

@@ -15,7 +15,8 @@ const (
 	// minPollInterval and maxPollInterval limit the time until an unchanged record is read again.
 	minPollInterval = 10 * time.Millisecond
 	maxPollInterval = 500 * time.Millisecond
-	// pollsPerCheckpoint limits the reads of a state store in which progress is rarely recorded.
+	// pollsPerCheckpoint limits how often the leader's record is read per checkpoint interval,
+	// which saves reads if progress is rarely recorded.
 	pollsPerCheckpoint = 20
 	// awaitTimeout is the limit for one call of Await, so that a transfer can be stopped.
 	awaitTimeout = time.Second

@@ -2,7 +2,7 @@ package watch
 
 import "sync"
 
-// maxLeaders is the limit for known leaders; beyond it all are forgotten.
+// maxLeaders is the maximum number of known leaders. When it is reached, all leaders are forgotten.
 const maxLeaders = 10_000
 
 // Leaders has the leading transfer of each key. The zero value is ready; it is safe for concurrent
@@ -12,8 +12,8 @@ type Leaders struct {
 	byKey map[string]string
 }
 
-// Lead returns the leader of a key. If there is no leader, or the leader equals lost, id becomes
-// the leader.
+// Lead returns the leader of a key. lost is a leader that the caller could not use, if any. If the
+// key has no leader, or its leader is lost, the transfer id becomes the leader.
 func (l *Leaders) Lead(key []byte, id, lost string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -53,7 +53,7 @@ type source struct {
 	id        string
 	since     time.Time
 	onCopying func(bool)
-	// grows: the transfer's own result can be read while it grows.
+	// grows means that the transfer's own result can be read while it grows.
 	grows bool
 
 	// view is the leader's record as last read, nil if it was not read.
@@ -63,8 +63,9 @@ type source struct {
 	// chooseMu is held while the leader is requested.
 	chooseMu sync.Mutex
 	mu       sync.Mutex // guards what follows
-	// leader is the transfer's own id if it fetches for itself, and "" if it is not known. dropped
-	// are the leaders that could not be used, lastDropped is the latest one.
+	// leader is the id of the leading transfer. It is this transfer's own id if it fetches for
+	// itself, and "" if the leader is not known. dropped has the leaders that could not be used,
+	// and lastDropped is the latest of them.
 	leader, lastDropped string
 	dropped             map[string]bool
 	// answer is the origin's response, or nil if it has not arrived.

@@ -54,8 +54,8 @@ type Watch struct {
 	// unfinished are the ids that are not terminal yet; nil if all transfers are watched.
 	unfinished map[string]struct{}
 	all        bool
-	// list has transfers that were read and not delivered yet; next reads more, and is nil at the
-	// end.
+	// list has the transfers that were read but not delivered yet. next reads more of them, and is
+	// nil once all have been read.
 	list []*record.Snapshot
 	next func(context.Context) ([]*record.Snapshot, error)
 	// seen is the time of the last delivered snapshot of each transfer, because snapshots from
@@ -187,10 +187,10 @@ func (w *Watch) readAhead(ctx context.Context) {
 	panics.Raise(reads.Wait())
 }
 
-// isPublished reports whether the current state of a transfer need not be read, because it is about
-// to be delivered. In a cluster that state may be stale, so only a completion after the start of
-// the watch counts. A transfer that runs only while it is followed is always read, so that its node
-// learns of the follower.
+// isPublished reports whether a snapshot of a transfer is about to be delivered, so that its
+// current state need not be read. In a cluster such a snapshot may be stale, so it is trusted only
+// if it shows a completion after the watch started. A transfer that runs only while it is followed
+// is always read, so that its node learns of the follower.
 func (w *Watch) isPublished(id string) bool {
 	snap, ok := w.reader.peek(id)
 	if ok && w.hub.cfg.Ask != nil {

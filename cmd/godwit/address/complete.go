@@ -13,13 +13,13 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Complete converts a host and a path without a scheme, which other tools accept as an address, to
-// a URL. Paths of existing files are returned unchanged.
+// Complete converts an address without a scheme, such as example.com/a, to a URL, because other
+// tools accept such addresses. The path of an existing file is returned unchanged.
 func Complete(arg string) string {
 	return CompleteExact(strings.TrimSpace(arg)) // pasted with the URL
 }
 
-// CompleteExact is [Complete] for arguments in which spaces at the end belong to the name of a file.
+// CompleteExact is like [Complete], but keeps trailing spaces, which may be part of a file name.
 // Only the URL of a web server is trimmed.
 func CompleteExact(arg string) string {
 	if !IsFile(arg) {

@@ -24,7 +24,7 @@ func (f Folder) Resolve(dest, source string) (string, error) {
 	return f.ResolveAs(dest, locator.RemoteName(source))
 }
 
-// ResolveAs is [Folder.Resolve] with the name that the file is to have in a folder.
+// ResolveAs is like [Folder.Resolve], but appends name instead of the name of the source.
 func (f Folder) ResolveAs(dest, name string) (string, error) {
 	prefix, rest, isURL := strings.Cut(dest, "://")
 	switch scheme := locator.SchemeNamed(prefix); {
@@ -55,7 +55,8 @@ func (f Folder) file(dest, name string) string {
 		return filepath.Join(f.current, name)
 	}
 	if !filepath.IsAbs(dest) {
-		// A relative path may lead out of the current folder: the user has typed it.
+		// A relative path may lead out of the current folder. That is allowed, because the user
+		// typed the path.
 		slash := strings.HasSuffix(dest, "/")
 		dest = filepath.Join(f.current, dest)
 		if slash {

@@ -11,9 +11,10 @@ import (
 // Wildcard is a source whose path contains *, ? or [. The path is split before the first element
 // with such a character.
 type Wildcard struct {
-	// Folder has the same notation as the source.
+	// Folder is the part of the source before the split, in the same notation as the source.
 	Folder string
-	// Name is the rest of the path without escapes, in case it is the name of a file.
+	// Name is the rest of the path, unescaped. It is needed if the path turns out to be the literal
+	// name of a file.
 	Name string
 
 	// pattern is the rest of the path in the syntax of [tree.Filter].
@@ -23,7 +24,8 @@ type Wildcard struct {
 var (
 	// notWildcards escapes the characters that are special in filters but not in a source.
 	notWildcards = strings.NewReplacer(`\`, `\\`, "{", `\{`, "}", `\}`)
-	// escapedWildcards are literal characters in a URL.
+	// escapedWildcards converts percent-encoded wildcard characters to filter escapes, so that they
+	// match literally.
 	escapedWildcards = strings.NewReplacer("%2A", `\*`, "%2a", `\*`, "%3F", `\?`, "%3f", `\?`, "%5B", `\[`, "%5b", `\[`, "%5D", `\]`, "%5d", `\]`,
 		"%5C", `\\`, "%5c", `\\`, "%7B", `\{`, "%7b", `\{`, "%7D", `\}`, "%7d", `\}`)
 )

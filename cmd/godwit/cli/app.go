@@ -17,13 +17,14 @@ import (
 	"godwit/cmd/godwit/terminal"
 )
 
-// Causes of the end of a command's context.
+// These errors are the causes with which a command's context ends.
 var (
 	ErrInterrupted = errors.New("interrupted")
 	ErrTimedOut    = errors.New("timed out")
 )
 
-// WithTimeout bounds a command by its --timeout, 0 for none.
+// WithTimeout returns a context that ends after the command's --timeout. A timeout of 0 means no
+// limit.
 func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	if timeout <= 0 {
 		return ctx, func() {}
@@ -57,7 +58,8 @@ type App struct {
 	files sync.Map
 }
 
-// ReadOnce returns the content of a file, which is read only at the first call: the file may be a pipe.
+// ReadOnce returns the content of a file. Only the first call for a path reads the file, because it
+// may be a pipe.
 func (a *App) ReadOnce(path string) ([]byte, error) {
 	type reader = func() ([]byte, error)
 	stored, _ := a.files.LoadOrStore(path, sync.OnceValues(func() ([]byte, error) { return os.ReadFile(path) }))

@@ -56,7 +56,7 @@ func (a *App) Stream(produce func(write func(line string) error) error) error {
 }
 
 func (a *App) stream(produce func(*lineBuffer) error) error {
-	// Without a handler the signal would end the process, whose node may be working for other
+	// Without a handler, SIGPIPE would end the process, whose node may be working for other
 	// commands.
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
@@ -113,8 +113,8 @@ func (a *App) writeEntry(out *lineBuffer, entry *pb.Entry) error {
 	return out.write(fmt.Sprintf("%12s  %-20s  %s%s\n", size, modified, ShownPath(client.EntryPath(entry)), link))
 }
 
-// ShownPath returns a path as it is, or as a quoted string if it is not printable or could be taken
-// for such a string.
+// ShownPath returns a path for display. The path is quoted if it is not printable or could be
+// mistaken for a quoted string.
 func ShownPath(path string) string {
 	if !utf8.ValidString(path) || terminal.Printable(path) != path || strings.HasPrefix(path, `"`) {
 		return strconv.Quote(path)

@@ -22,8 +22,8 @@ type outcome struct {
 	advice string
 }
 
-// outcomes has the outcomes of error codes that are specific to the command line or that need
-// different advice here.
+// outcomes maps error codes to their outcomes. It lists the codes that only the command line has,
+// and those that need different advice on the command line.
 var outcomes = map[string]outcome{
 	failure.CodeUsage:         {exit: 2},
 	failure.CodeUnreadable:    {exit: 2},

@@ -15,7 +15,7 @@ import (
 )
 
 // foreignFlags lists flags of curl, wget, rsync and rclone, each with its godwit alternative. A row
-// applies to the commands that have the row's flag.
+// applies only to commands that have the godwit flag named in the row's flag field.
 var foreignFlags = []struct{ names, flag, advice string }{
 	{"C continue-at partial", "no-progress", "godwit resumes automatically when you run the command again"},
 	{"N timestamping z time-cond update", "if-newer", "use --if-newer"},

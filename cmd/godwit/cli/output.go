@@ -24,7 +24,8 @@ func (a *App) AddOutput(cmd *cobra.Command) {
 	option.AddWord(cmd, &a.Format, "output", "o", "format of the results", Table, JSON, YAML)
 }
 
-// Print writes a message, or another value, as JSON or YAML, or calls table.
+// Print writes v, a protobuf message or any other value, as JSON or YAML. For the table format it
+// calls table instead.
 func (a *App) Print(v any, table func(io.Writer)) error {
 	if a.Format == Table {
 		table(a.Stdout)

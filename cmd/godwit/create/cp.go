@@ -136,7 +136,8 @@ func (c *copyCommand) locate(arg string) (string, *pb.Endpoint, error) {
 	return arg, &pb.Endpoint{Url: arg}, nil
 }
 
-// checkEnds rejects a folder as the source, and server flags for an end that is not on a server.
+// checkEnds rejects a source that is a folder. It also rejects server flags for a source or
+// destination that is not on a server.
 func (c *copyCommand) checkEnds(from, to *pb.Endpoint) error {
 	scheme := locator.SchemeOf(from.GetUrl())
 	if scheme.Known() && !scheme.TakesHTTPOptions() && locator.NamesFolder(from.GetUrl()) {
@@ -163,8 +164,8 @@ func (c *copyCommand) fileURL(source string) (string, error) {
 	return sourceURL(source, local)
 }
 
-// refuse returns an error if any of flags was given. The flags need a different kind of
-// destination.
+// refuse returns an error if any of the named flags was given, because they apply only to a
+// different kind of destination.
 func (c *copyCommand) refuse(flags []string, kind string) error {
 	if i := slices.IndexFunc(flags, c.get.spec.set.Changed); i >= 0 {
 		return failure.Usagef("--%s needs a destination %s", flags[i], kind)
@@ -209,7 +210,8 @@ func (c *copyCommand) send(ctx context.Context, source string, from, to *pb.Endp
 	if err != nil {
 		return err
 	}
-	// Looking up remotes may have opened the session, in the target of get.
+	// Looking up remotes may already have opened the session in the Target of get, so put must use
+	// that Target.
 	p.Target = c.get.Target
 	defer func() { c.get.Target = p.Target }()
 	return p.submit(ctx, []*pb.Transfer{t})

@@ -13,11 +13,12 @@ import (
 	"godwit/transfer/locator"
 )
 
-// endFlags are the login, the headers and the network options for one end of a copy.
+// endFlags are the login, the headers and the network options for one end of a copy, that is, its
+// source or its destination.
 type endFlags struct {
-	// prefix starts the names of the flags; noun is the end in messages.
+	// prefix is the prefix of the flag names. noun is the word for this end in messages.
 	prefix, noun string
-	// names are the flags.
+	// names are the names of the flags.
 	names   []string
 	headers []string
 	own     networkFlags
@@ -68,8 +69,8 @@ func (f *endFlags) over(shared networkFlags) networkFlags {
 	return n
 }
 
-// withKeyFor returns the options without a key that is of the wrong kind for an end: a key with an
-// X.509 certificate is for TLS, and any other key is for SSH.
+// withKeyFor returns the options for an end, omitting the key if it is of the wrong kind for that
+// end. A key with an X.509 certificate is for TLS, and any other key is for SSH.
 func (f networkFlags) withKeyFor(end *pb.Endpoint) networkFlags {
 	if locator.SchemeOf(end.GetUrl()).SSH != f.hasSSHKey() {
 		f.certFile, f.keyFile = "", ""

@@ -223,7 +223,7 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	case "sha512":
 		t.Checksums.Sha512 = &sum.Digits
 	case "sha384":
-		// A server that does not know the field refuses the digest.
+		// Set Digest too, so that a server that does not know the Sha384 field refuses the request.
 		t.Checksums.Sha384, t.Digest = &sum.Digits, sum.Algorithm
 	case "sha1":
 		t.Checksums.Sha1 = &sum.Digits
@@ -235,8 +235,8 @@ func declareChecksum(t *pb.Transfer, text string) error {
 	return nil
 }
 
-// setID derives the id from the normalized source and destination, unless one is given, so that
-// the same command finds its transfer again.
+// setID derives the id from the normalized source and destination, so that a repeated command finds
+// the same transfer. An id that is already set is kept.
 func setID(t *pb.Transfer) error {
 	source, e := locator.NormalizeSource(t.GetSource().GetUrl(), "source")
 	if e != nil {

@@ -36,10 +36,10 @@ type getCommand struct {
 	sums        string
 	partial     string
 	base        string
-	// literal is set by cp: URLs are complete, a file keeps its name, and a Metalink is a file like
-	// any other.
+	// literal is set by cp. It means that URLs are not completed, a file keeps its exact name, and
+	// a Metalink is copied like any other file.
 	literal bool
-	// recursive: the source is a folder.
+	// recursive reports that the source is a folder.
 	recursive bool
 	// contentDisposition reports that servers name the files, regardless of the URLs.
 	contentDisposition bool

@@ -82,8 +82,9 @@ func (o *downloadRequest) name() string {
 	return terminal.Printable(path.Base(locator.NameInStore(o.transfer.GetDestination().GetUrl())))
 }
 
-// declareChecksums declares all required checksums of a download, and the strongest listed one. A
-// transfer can have a SHA-256 and one other checksum.
+// declareChecksums sets the expected checksums of a download: all that the user required, and the
+// strongest of those from lists and documents. A transfer can have at most a SHA-256 and one other
+// checksum.
 func (g *getCommand) declareChecksums(o *downloadRequest) error {
 	all, conflict := content.Checksums{}.Add(slices.Concat(o.required, o.listed)...)
 	if conflict != nil {

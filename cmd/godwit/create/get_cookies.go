@@ -39,9 +39,9 @@ func (g *getCommand) withCookies(run func() error) error {
 	return err
 }
 
-// carryCookies adds the cookies that other responses have set to a refused download, and reports
-// whether any are new. Concurrent downloads do not share cookies from the start, because a server
-// may store the selected file in the session.
+// carryCookies prepares the retry of a download that the server refused: it adds the cookies that
+// other responses have set, and reports whether any are new. Concurrent downloads do not share
+// cookies from the start, because a server may store the selected file in its session.
 func (g *getCommand) carryCookies(want *pb.Transfer, failed *pb.Error) bool {
 	hasLogin := slices.ContainsFunc(want.GetHeaders(), func(h *pb.Header) bool { return remote.Header{Name: h.GetName()}.IsAuthorization() })
 	if hasLogin || want.GetMethod() != "" && want.GetMethod() != http.MethodGet ||

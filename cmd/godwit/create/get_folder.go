@@ -85,7 +85,8 @@ func (g *getCommand) downloadFolder(ctx context.Context, args []string) error {
 	})
 }
 
-// folderArgument returns the DIR argument, or else the given default, joined to --directory-prefix.
+// folderArgument returns the DIR argument joined to --directory-prefix. If there is no such
+// argument, it uses otherwise.
 func (g *getCommand) folderArgument(args []string, otherwise string) string {
 	dir := "./" + otherwise
 	if len(args) == 2 {
@@ -122,9 +123,9 @@ func (g *getCommand) downloadMatches(ctx context.Context, args []string) (done b
 	})
 }
 
-// expands reports whether a wildcard is a pattern, which is the case if nothing has that literal
-// name and a file matches. In case of doubt the wildcard is treated as a name, so that its download
-// reports the error.
+// expands reports whether w should be treated as a pattern. That is the case if no entry has that
+// literal name and at least one file matches. In case of doubt w is treated as a name, so that its
+// download reports the error.
 func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address.Wildcard) bool {
 	c := &syncCommand{get: *g}
 	folder, err := c.locate(w.Folder, "URL")
@@ -139,7 +140,8 @@ func (g *getCommand) expands(ctx context.Context, s *session.Session, w *address
 	}
 	filter, matched := w.Filter(g.recursive), false
 	recursive := g.recursive || strings.Contains(w.Name, "/") || strings.Contains(w.Name, "**")
-	// A single folder of a file server is listed to its end, so that every matching link is named.
+	// On a file server, a non-recursive listing is read to its end, so that every matching symbolic
+	// link gets a warning.
 	toEnd := !recursive && locator.SchemeOf(folder.GetUrl()).ReadsUnchecked()
 	for entry, err := range s.Entries(ctx, &pb.ListEntriesRequest{Place: folder, Recursive: recursive}) {
 		name := entry.GetPath()
@@ -183,7 +185,8 @@ func (g *getCommand) runSync(ctx context.Context, s *session.Session, source, di
 		filter := w.Filter(g.recursive)
 		want.Filter = &pb.SyncFilter{Include: filter.Include, Exclude: filter.Exclude}
 	}
-	// A separate name keeps the settings and runs of other syncs between these folders unaffected.
+	// Give this sync its own name, so that it does not affect the settings and runs of other syncs
+	// between these folders.
 	identity := []string{from.GetRemote(), locator.ShownLocation(from.GetUrl()), to.GetRemote(), locator.ShownLocation(to.GetUrl())}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", append(identity, want.GetFilter().GetInclude()...)))
 	want.Name = fmt.Sprintf("get-%x", sum[:8])

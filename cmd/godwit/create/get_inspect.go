@@ -69,7 +69,8 @@ func (g *getCommand) inspectSources(ctx context.Context, s *session.Session, all
 // reports the error.
 func (g *getCommand) rename(ctx context.Context, s *session.Session, o *downloadRequest) error {
 	t, asked := o.transfer, proto.CloneOf(o.transfer)
-	// A checksum allows a redirect from https to http.
+	// Send the checksums too, because a redirect from https to http is allowed only with a
+	// checksum.
 	for _, sum := range slices.Concat(o.required, o.listed) {
 		asked.Checksums, asked.Digest = nil, ""
 		if err := declareChecksum(asked, sum.String()); err != nil {
@@ -112,8 +113,8 @@ func (g *getCommand) document(ctx context.Context, s *session.Session, place str
 	return found.GetContent(), err
 }
 
-// dropCredentials removes the credentials for a document's server from a download that the document
-// names.
+// dropCredentials removes the credentials meant for the server of a document, such as a list or a
+// Metalink, from a download that the document names.
 func (g *getCommand) dropCredentials(o *downloadRequest, document string) {
 	if place, err := g.spec.places.Locate(document); err == nil {
 		document = place.GetUrl()

@@ -35,10 +35,11 @@ type downloadRequest struct {
 	// required are the checksums that the user has given, all of which are checked. listed are the
 	// checksums from lists and documents, of which the strongest is checked.
 	required, listed []content.Checksum
-	// named reports that the destination has an explicit name, nameless that the server has yet to
-	// name it, and askedName that the server will name it or has named it.
+	// named reports that the destination has an explicit name. nameless reports that the server has
+	// yet to supply the name. askedName reports that the name is left to the server, and stays set
+	// after the server has supplied it.
 	named, nameless, askedName bool
-	// absolute: the destination does not depend on --directory-prefix.
+	// absolute reports that the destination does not depend on --directory-prefix.
 	absolute     bool
 	fromMetalink bool
 }
@@ -99,7 +100,7 @@ func (g *getCommand) fetchList(ctx context.Context, s *session.Session) ([]*down
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		// A list in a remote may name the files of that remote.
+		// A list that is stored on a remote may name files of the same remote.
 		if name, _, short := remote.Cut(e.URL); !locator.SchemeOf(e.URL).IsRemote() && (!short || name != input.GetRemote()) {
 			return nil, failure.Usagef("line %d of the list has no URL of a server; relative URLs need --base", e.Line)
 		}
@@ -136,7 +137,8 @@ func (g *getCommand) parseList(saved []byte, base string) (manifest.List, error)
 // isStoredList reports whether the node has to fetch the input file.
 func (g *getCommand) isStoredList() bool { return isSource(g.input) || g.spec.places.Names(g.input) }
 
-// plainName prevents a file name from a document from being interpreted as a remote.
+// plainName changes a file name from a document, if necessary, so that it is not interpreted as
+// REMOTE:PATH.
 func (g *getCommand) plainName(name string) string {
 	if g.spec.places.Names(name) {
 		return strings.Replace(name, ":", "_", 1)
@@ -280,7 +282,8 @@ func (g *getCommand) entryRequest(e manifest.Entry, folder address.Folder) (*dow
 	if e.Size > 0 {
 		t.ExpectedSize = &e.Size
 	}
-	// If a different URL resolves to a different destination, the name comes from the URL.
+	// Find out whether dest names the file: if it does, a different URL resolves to the same
+	// destination.
 	other, err := folder.Resolve(dest, "http://localhost/other-"+t.GetId())
 	o := &downloadRequest{transfer: t, entry: e, required: slices.Clone(g.checksum), listed: e.Checksums, named: other == destination}
 	o.absolute = g.folderGiven || destinationOf(e, g.folder) == destinationOf(e, "")

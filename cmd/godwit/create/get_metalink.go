@@ -65,9 +65,9 @@ func (g *getCommand) followMetalinks(ctx context.Context, s *session.Session, al
 	return out, nil
 }
 
-// followMetalink returns the downloads that a request expands to. The document itself is downloaded
-// if it goes to standard output, if the user has given the destination a Metalink name, or if the
-// document is in a store.
+// followMetalink returns the downloads of the files in the Metalink that o requests. It returns o
+// itself if the Metalink goes to standard output, if the user has given the destination a Metalink
+// name, or if the Metalink is in a store (a folder or S3).
 func (g *getCommand) followMetalink(ctx context.Context, s *session.Session, o *downloadRequest) ([]*downloadRequest, error) {
 	url, to := o.transfer.GetSource().GetUrl(), o.transfer.GetDestination().GetUrl()
 	if g.literal || !isMetalink(url) || g.out == "-" || o.named && isMetalink(to) || locator.SchemeOf(url).IsStore() {

@@ -19,7 +19,8 @@ import (
 // fit.
 const maxNumberedStem = 200
 
-// asksServerForName reports whether a download whose name is not given takes the server's name.
+// asksServerForName reports whether a download without an explicit name gets its file name from the
+// server.
 func (g *getCommand) asksServerForName(source string) bool {
 	scheme := locator.SchemeOf(source)
 	return scheme.HasHost() && locator.Nameless(source) || g.contentDisposition && scheme.OverHTTP()
@@ -91,8 +92,9 @@ func (g *getCommand) separateNameless(all []*downloadRequest) error {
 	return nil
 }
 
-// nameHint returns a function that reports the server's name for a completed download that was
-// named after its URL, if the two names differ.
+// nameHint returns a function that produces a hint for a completed download that was named after
+// its URL. The hint gives the file name that the server offered, and is "" if that name is the
+// same.
 func nameHint(all []*downloadRequest) func(*pb.Transfer) string {
 	byDestination := map[string]*downloadRequest{}
 	for _, o := range all {

@@ -171,8 +171,8 @@ func (f *networkFlags) loginFor(bare, userinfo string) (string, error) {
 	return given + ":" + password, err
 }
 
-// dropCredentials removes the credentials for the server of the original URL from a download whose
-// URL came from a document and names a different server.
+// dropCredentials removes the credentials from a download whose URL came from a document, if that
+// URL names a different server from the original URL, for which the credentials were given.
 func (f *networkFlags) dropCredentials(t *pb.Transfer, original string) {
 	from, err := url.Parse(original)
 	to, err2 := url.Parse(t.GetSource().GetUrl())

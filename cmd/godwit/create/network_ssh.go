@@ -77,8 +77,8 @@ func toHeaders(headers []*pb.Header) (all []remote.Header) {
 	return all
 }
 
-// expandHost returns the URL for HOST:PATH if the SSH configuration names the host and no remote or
-// file has that name, and the argument otherwise.
+// expandHost converts HOST:PATH to a URL if the SSH configuration names the host and no remote or
+// file has that name. Otherwise it returns arg unchanged.
 func (f *networkFlags) expandHost(a *cli.App, t *session.Target, places *remotes.Places, arg string) string {
 	host, path, ok := strings.Cut(arg, ":")
 	if !ok || host == "" || strings.ContainsAny(host, "/@ ") || strings.HasPrefix(path, "//") {

@@ -57,7 +57,7 @@ func TestLoginBecomesAHeader(t *testing.T) {
 	}
 }
 
-// A document may name other servers: they must not get the credentials for its own server.
+// A document may name other servers, which must not get the credentials for the document's server.
 func TestCredentialsStayWithTheirServer(t *testing.T) {
 	f := networkFlags{netrc: "machine other login n password p default login d password d"}
 	for url, want := range map[string]string{

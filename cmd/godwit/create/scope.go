@@ -14,20 +14,21 @@ import (
 	"godwit/transfer/remote"
 )
 
-// use is a transfer together with the command that makes it.
+// use is a transfer together with the command that creates it. The conditions of flags are checked
+// against a use.
 type use struct {
 	*pb.Transfer
 	flags *pflag.FlagSet
-	// server reports that the command has --server, stdout that the content goes to standard
-	// output.
+	// server reports that the command has --server. stdout reports that the content goes to
+	// standard output.
 	server, stdout bool
-	// absolute: the destination does not depend on --directory-prefix.
+	// absolute reports that the destination does not depend on --directory-prefix.
 	absolute bool
-	// named: the user has given the file name.
+	// named reports that the user has given the file name.
 	named bool
 }
 
-// condition is something that a flag needs to have an effect.
+// condition is a requirement that must be met for a flag to have an effect.
 type condition struct {
 	holds func(use) bool
 	// otherwise completes the sentence "--flag has no effect".
@@ -37,9 +38,9 @@ type condition struct {
 	essential bool
 }
 
-// flagScopes has the conditions of every flag of get and put, which cp shares. A flag without
-// conditions either always has an effect, or is rejected by the command or by request.Normalize
-// where it has none.
+// flagScopes lists the conditions of every flag of get and put, and therefore of cp. A flag without
+// conditions either always has an effect, or is rejected elsewhere (by the command or by
+// request.Normalize) when it would have none.
 var flagScopes = map[string][]condition{
 	// The destination.
 	"out":              nil,
@@ -131,7 +132,8 @@ var (
 		},
 		otherwise: "on ftp://, sftp://, s3:// and file:// URLs; FTP with TLS is ftps://, and S3 is reached with the AWS settings",
 	}
-	// If the flag had no effect, the user would read from or write to the wrong server.
+	// This condition is essential: if the flag were ignored, the user would read from or write to
+	// the wrong server.
 	fromS3 = condition{
 		func(u use) bool {
 			return remotes.TakesFlags(u.GetSource()) || slices.ContainsFunc([]string{"input-file", "checksum-file"}, u.namesObject)
@@ -142,7 +144,8 @@ var (
 		holds:     func(u use) bool { return fromS3.holds(u) || remotes.TakesFlags(u.GetDestination()) },
 		otherwise: "without an s3:// URL; a remote has its own settings",
 	}
-	// The command, not the node, verifies a file that is kept.
+	// A file that --if-exists skip keeps is verified by the command, not by the node, so the
+	// command must wait.
 	waitsToVerify = condition{
 		holds: func(u use) bool {
 			return u.uploads() || notSkipping.holds(u) || !u.isOn("detach") && !u.isOn("no-start")
@@ -184,7 +187,8 @@ func (u use) namesObject(flag string) bool {
 
 func (u use) uploads() bool { return u.GetDirection() == pb.Transfer_UPLOAD }
 
-// uses reports whether any URL of the transfer that may name a server has a capability.
+// uses reports whether has is true for the scheme of any of the transfer's URLs that may name a
+// server.
 func (u use) uses(has func(locator.Scheme) bool) bool {
 	matches := locator.Where(has)
 	if u.uploads() {
@@ -193,13 +197,15 @@ func (u use) uses(has func(locator.Scheme) bool) bool {
 	return matches(u.GetSource().GetUrl()) || slices.ContainsFunc(u.GetMirrors(), func(m *pb.Endpoint) bool { return matches(m.GetUrl()) })
 }
 
-// sendsTo reports whether the transfer is an upload to a server that has a capability.
+// sendsTo reports whether the transfer is an upload and has is true for the scheme of its
+// destination.
 func (u use) sendsTo(has func(locator.Scheme) bool) bool {
 	return u.uploads() && has(locator.SchemeOf(u.GetDestination().GetUrl()))
 }
 
-// canFailIfExists reports false for an HTTP upload with the policy FAIL, which a node cannot
-// distinguish from the default. Nodes reject the other policies themselves.
+// canFailIfExists reports false only for an HTTP upload with the if-exists policy FAIL. The command
+// must catch this case, because a node cannot distinguish FAIL from the default. Nodes reject the
+// other policies themselves.
 func (u use) canFailIfExists() bool {
 	return !u.sendsTo(locator.Scheme.TakesHTTPOptions) || u.GetIfExists() != pb.ExistsPolicy_FAIL
 }
@@ -215,9 +221,9 @@ func (u use) mayHaveParts() bool {
 	return !whole && !u.sendsTo(locator.Scheme.ServesFiles)
 }
 
-// checkScopes warns about each flag that has no effect on any transfer of a command, and refuses the
-// command if the effect is essential. A variable of the environment is a default for many commands,
-// and is ignored where it does not apply.
+// checkScopes warns about each flag that has no effect on any transfer of a command. If the flag's
+// effect is essential, it returns an error instead. Values from environment variables cause
+// neither, because a variable is a default for many commands.
 func checkScopes(j *submit.Job, flags *pflag.FlagSet, all []use) error {
 	return checkScopesOf(j, flags, all, func(flag string) []condition { return flagScopes[flag] })
 }

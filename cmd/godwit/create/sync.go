@@ -149,7 +149,7 @@ func newSyncCommand(a *cli.App, cmd *cobra.Command) *syncCommand {
 	return c
 }
 
-// with calls do with the settings of the command line.
+// with builds the sync that the command line describes, and calls do with a session and that sync.
 func (c *syncCommand) with(ctx context.Context, source, destination string, do func(*session.Session, *pb.Sync) error) error {
 	g := &c.get
 	defer g.spec.places.Connect(ctx, g.App, &g.Target)()

@@ -55,7 +55,8 @@ func (f *syncFlags) add(cmd *cobra.Command) {
 	fs.StringArrayVar(&f.notify, "notify", nil, "send a `message` at the end of each run: 'CHANNEL:SUCCESS|FAILURE' (repeatable)")
 }
 
-// message returns a sync without a name, a template, a backup folder and checksums.
+// message converts the flags to a Sync message. The name, the template, the backup folder and the
+// checksums are left unset.
 func (f *syncFlags) message(given *pflag.FlagSet) (m *pb.Sync, err error) {
 	m = &pb.Sync{
 		Compare: option.Enum[pb.Sync_Compare](pb.Sync_Compare_value, f.compare), IfExists: existsPolicy(f.ifExists),

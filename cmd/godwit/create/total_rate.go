@@ -31,9 +31,10 @@ func (r *totalRate) Set(text string) error {
 	return err
 }
 
-// apply makes a transfer share the rate with the other transfers of its command. The key stays the
-// same when the command is repeated, even with a longer list, so that old and new transfers share
-// one rate. The key is too short to confirm a guessed password in a URL.
+// apply makes a transfer share the rate limit with the other transfers of its command, by giving
+// them all the same key. The key stays the same when the command is repeated, even with a longer
+// list, so that old and new transfers share one limit. The key is too short to be used to confirm a
+// guess at a password in a URL.
 func (r *totalRate) apply(t *pb.Transfer, flags *pflag.FlagSet) {
 	if r.text == "" {
 		return

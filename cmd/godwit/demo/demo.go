@@ -25,8 +25,8 @@ const (
 	maxTransfers = 32
 	// maxNodes is how many processes one machine can run.
 	maxNodes = 9
-	// connections is how many of a file's 16 or more parts are in flight. A kill does not affect
-	// the other parts.
+	// connections is how many parts of a file are fetched at a time. A file has at least 16 parts,
+	// and a kill affects only those being fetched.
 	connections = 4
 	// maxWaste is how many bytes of a transfer may be sent twice even if its node is not killed.
 	// These bytes are in the socket buffers when a connection is closed because another connection

@@ -30,8 +30,8 @@ type demoRun struct {
 	api *client.Client
 	// downloads are the downloads, in the order of their files.
 	downloads []*download
-	// killed is the name of the killed node, or "" before the kill. percent is the share of all
-	// bytes that had arrived at the kill.
+	// killed is the name of the killed node, or "" before the kill. percent is the percentage of
+	// all bytes that had arrived by then.
 	killed   string
 	killedAt time.Time
 	percent  int64
@@ -143,8 +143,9 @@ func (p *demoRun) follow(ctx context.Context, enough func() bool) error {
 	return nil
 }
 
-// update stores the newest state, and reports whether the download has a new owner. Before a node
-// has claimed a download, the state shows it with the old epoch.
+// update stores the newest state, and reports whether the download has changed owners. A node
+// counts as the owner only once the epoch has increased; until the node claims the download, the
+// state shows the old epoch.
 func (d *download) update(t *pb.Transfer) (again bool) {
 	d.last = t
 	owner := t.GetOwner()

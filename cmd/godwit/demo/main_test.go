@@ -10,7 +10,7 @@ import (
 	"godwit/cmd/godwit/service"
 )
 
-// TestMain runs a node when the demo starts this program as one.
+// TestMain runs a node instead of the tests when the demo starts the test binary as a node.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != "serve" {
 		os.Exit(m.Run())

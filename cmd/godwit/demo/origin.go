@@ -32,8 +32,8 @@ type servedFile struct {
 	sent atomic.Int64
 }
 
-// burst is what a file may send at once, in bytes; [http.ServeContent]
-// writes no more than half of that at a time.
+// burst is how many bytes of a file may be sent without pacing. [http.ServeContent] writes at most
+// half that much at a time.
 const burst = 64 << 10
 
 func newServedFile(name string, size int64, pace time.Duration) *servedFile {
@@ -81,7 +81,8 @@ func (w *pacedWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// origin has the files, and receives the webhook of the downloads' group.
+// origin is the demo's web server. It serves the files and receives the webhook of the downloads'
+// completion group.
 type origin struct {
 	url, secret string
 	http        *http.Server

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// group is a title with a space-separated, ordered list of the names under it. A name with * is a
-// pattern, which applies to names that no group lists. The group without names gets all remaining
-// names.
+// group is a title in the help, with the names of the flags or commands under it, in order and
+// separated by spaces. A name with * is a pattern, which matches only names that no group lists. A
+// group without names gets all remaining names.
 type group struct{ title, names string }
 
 type groups []group

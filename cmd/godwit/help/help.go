@@ -56,7 +56,8 @@ type section struct {
 // row is a command or a flag with its description.
 type row struct{ name, description string }
 
-// pageOf returns the complete page of a command, or the short one.
+// pageOf returns the help page of a command: the complete page if all is set, and otherwise the
+// short page.
 func pageOf(cmd *cobra.Command, all bool) page {
 	l := layoutOf(cmd)
 	p := page{

@@ -24,7 +24,7 @@ type layout struct {
 	common string
 }
 
-// layouts has the commands with many flags. All others have defaultLayout.
+// layouts holds the layouts of the commands with many flags. All other commands use defaultLayout.
 var layouts = map[string]layout{
 	"get": {transferGroups, "out directory-prefix input-file recursive if-exists if-newer continue checksum checksum-file " +
 		"user header limit-rate total-rate quiet output server detach"},

@@ -25,7 +25,8 @@ type Cookies struct {
 	Shared bool
 	// loaded holds the cookies from the file. current also holds the cookies from responses.
 	loaded, current cookies.Jar
-	// warn is nil if there is no file. reported holds the warnings about expired cookies so far.
+	// warn prints a warning; it is nil if no cookie file was loaded. reported holds the warnings
+	// about expired cookies that were already printed.
 	warn     func(string)
 	reported map[string]bool
 }
@@ -67,8 +68,8 @@ func (c *Cookies) Load(flag, file string, warn func(string)) error {
 	return nil
 }
 
-// Add adds the cookies for a URL to the Cookie header. The header is stored with a transfer, so that it
-// also works on a service and when another command resumes it.
+// Add adds the cookies for a URL to the Cookie header. The header is stored with the transfer, so
+// the cookies are also sent when a service runs the transfer or another command resumes it.
 func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	u, err := url.Parse(to)
 	if c == nil || c.warn == nil || err != nil || !locator.SchemeOf(to).OverHTTP() {
@@ -86,8 +87,8 @@ func (c *Cookies) Add(headers []*pb.Header, to string) []*pb.Header {
 	return withCookies(headers, &c.loaded, u)
 }
 
-// AddReceived is like [Cookies.Add] with the cookies that responses have set. It reports whether the
-// URL has more cookies than before.
+// AddReceived is like [Cookies.Add], but includes the cookies that responses have set. It reports
+// whether the URL has more cookies than before.
 func (c *Cookies) AddReceived(headers []*pb.Header, to string) (_ []*pb.Header, added bool) {
 	u, err := url.Parse(to)
 	if c == nil || err != nil || !locator.SchemeOf(to).TakesHTTPOptions() {

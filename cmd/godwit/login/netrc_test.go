@@ -75,7 +75,7 @@ func FuzzNetrc(f *testing.F) {
 	})
 }
 
-// A pipe has its content only for the first reader.
+// The netrc file may be a pipe, which can be read only once.
 func TestNetrcIsReadOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "netrc")
 	a := &cli.App{Lookup: func(string) (string, bool) { return path, true }}

@@ -36,7 +36,8 @@ const (
 type SSHFlags struct {
 	ConfigFile string
 	Options    []string
-	// Passphrase or the first line of PassphraseFile unlocks keys.
+	// Passphrase is the passphrase for keys. PassphraseFile names a file whose first line is the
+	// passphrase.
 	Passphrase, PassphraseFile string
 }
 
@@ -49,7 +50,8 @@ type SSHSettings struct {
 	Personal bool
 
 	config *sshconfig.Config
-	// unlocked has the result for each key file that was examined, nil if the key was left as it is.
+	// unlocked caches the decrypted key of each key file that was examined. The value is nil if the
+	// key was not decrypted.
 	unlocked map[string][]byte
 	warned   bool
 }
@@ -107,13 +109,15 @@ func (s *SSHSettings) Resolve(target SSHTarget) (text, keys string, err error) {
 		}
 	}
 	if server := &route.Hosts[last]; keys != "" && !target.HasKey && len(server.IdentityFiles) == 0 {
-		// Otherwise the transfer's keys would replace the agent and the default files.
+		// List the default key files explicitly. Otherwise the transfer's keys would replace them
+		// and the agent.
 		server.IdentityFiles = SSH(s.App).Keys
 	}
 	return sshconfig.Format(asked, route), keys, nil
 }
 
-// route looks a host up by its name as it was typed.
+// route returns the route to a host from the SSH configuration. If the configuration has the host
+// name as the user typed it, that spelling is used.
 func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig.Route, err error) {
 	if err := s.load(); err != nil {
 		return route, err
@@ -138,8 +142,9 @@ func (s *SSHSettings) route(asked sshconfig.Host, typed string) (route sshconfig
 	return route, nil
 }
 
-// Key returns the text for the key of --key, without its passphrase and with its certificate. The file
-// may have a public key, which selects a key of the agent. CertificateFile may be empty.
+// Key reads the key file of --key, and returns the decrypted key followed by its certificate, if
+// any. The file may instead hold a public key, which selects a key of the agent. certificateFile
+// may be empty.
 func (s *SSHSettings) Key(file, certificateFile string) (string, error) {
 	text, err := sshkey.Read(file)
 	if err != nil {

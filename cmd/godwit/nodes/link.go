@@ -63,8 +63,8 @@ func newLinkClose(a *cli.App) *cobra.Command {
 	}, new(string))
 }
 
-// newLinkCommand returns a command that opens a link for the duration in span, or closes the link
-// if span is empty.
+// newLinkCommand returns a command that opens a network link for the duration in span, or closes
+// the link if span is empty.
 func newLinkCommand(a *cli.App, cmd *cobra.Command, span *string) *cobra.Command {
 	var t session.Target
 	cmd.Args = cli.Arguments(1, 1)

@@ -36,7 +36,7 @@ func stateText(n *pb.Node) string {
 	return n.GetState().String()
 }
 
-// stateColors: red for dead nodes, green for serving ones, yellow for all others.
+// stateColors shows dead nodes in red, serving nodes in green, and all others in yellow.
 var stateColors = terminal.Palette{"DEAD": terminal.Red, "DEAD,cordoned": terminal.Red, "ALIVE": terminal.Green, "": terminal.Yellow}
 
 // nodeDetails describes a node in full, one property per line.

@@ -47,7 +47,8 @@ func (f durationFlag) Set(s string) (err error) {
 	return err
 }
 
-// Duration is a flag that holds a time as [ParseDuration] reads it; 0 if the flag was not given.
+// Duration is a flag that holds a duration in the syntax of [ParseDuration]. It is 0 if the flag
+// was not given.
 type Duration time.Duration
 
 // Value returns the time.

@@ -42,8 +42,8 @@ func (f *StartTime) Message() *timestamppb.Timestamp {
 	return timestamppb.New(f.Time)
 }
 
-// parseStart parses a time of day, which means its next occurrence, a date with a time, or a
-// duration from now.
+// parseStart parses a start time in one of three forms: a time of day, a date with a time, or a
+// duration from now. A time of day means its next occurrence.
 func parseStart(text string, now time.Time) (time.Time, error) {
 	if clock, err := time.Parse("15:04", text); err == nil {
 		year, month, day := now.Date()

@@ -22,8 +22,8 @@ const (
 	maxBarWidth  = 32
 )
 
-// layout has the widths of the parts of a bar's line. A narrow terminal loses the node first, then
-// the amount, and then the rate.
+// layout holds the column widths of a progress line. On a narrow terminal, the node column is
+// dropped first, then the amount, and then the rate.
 type layout struct{ name, bar, amount, pace, node int }
 
 func layoutFor(columns int) layout {
@@ -44,7 +44,8 @@ func layoutFor(columns int) layout {
 	return l
 }
 
-// left is the text before a bar, right the text after it. Fixed widths keep the bars aligned.
+// left returns the text before the bar; right returns the text after it. Both have fixed widths,
+// which keeps the bars aligned.
 func (v *view) left(l layout) string {
 	return fmt.Sprintf("%s %s ", fit(Name(v.t), l.name), Percent(v.t))
 }

@@ -24,8 +24,8 @@ type Lines struct {
 	w        io.Writer
 	interval time.Duration
 	now      func() time.Time
-	// single reports that there is one transfer, totalOnly that there are too many for individual
-	// lines.
+	// single reports that there is only one transfer. totalOnly reports that there are too many
+	// transfers to print a line for each.
 	single, totalOnly bool
 
 	mu    sync.Mutex // guards the fields below

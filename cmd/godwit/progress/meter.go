@@ -13,7 +13,7 @@ const smoothing = 4 * time.Second
 // minSampleInterval is the minimum time between two samples; over shorter times the rate is noise.
 const minSampleInterval = 200 * time.Millisecond
 
-// meter turns positions into a rate. The zero meter is ready.
+// meter computes a rate from samples of a byte position. The zero value is ready to use.
 type meter struct {
 	at       time.Time
 	position int64

@@ -79,7 +79,7 @@ func TestTallyEstimatesTotalAndTimeLeft(t *testing.T) {
 		return &pb.Transfer{Id: "b", Status: pb.Transfer_RUNNING, Progress: &pb.Progress{BytesDone: done, BytesTotal: &size}}
 	}
 	take(1, running(0))
-	// A file that was in place adds to the total, but not to the rate.
+	// A file that was already at its destination adds to the total, but not to the rate.
 	take(1, &pb.Transfer{Id: "a", Status: pb.Transfer_COMPLETED, Progress: &pb.Progress{BytesDone: 2000}})
 	if got, want := take(2, running(1000)), "1/4 files, 2.9 KiB/~11.7 KiB, 1000 B/s, ETA 9s"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -10,8 +10,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// Summary is the line that a finished get or put prints. Elapsed is the duration of the command,
-// fetched the number of bytes transferred during it.
+// Summary returns the line that a finished get or put prints. elapsed is the duration of the
+// command, and fetched is the number of bytes transferred in that time.
 func Summary(t *pb.Transfer, elapsed time.Duration, fetched int64) string {
 	size := t.GetProgress().GetBytesDone()
 	words := []string{address.Printable(t.GetDestination().GetUrl()), terminal.Bytes(size)}
@@ -45,7 +45,7 @@ type BatchSummary struct {
 	MovedBytes, KeptBytes int64
 }
 
-// String is "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
+// String returns a line like "5/6 files, 1 failed, 3.1 GiB: 2 downloaded (1.0 GiB), 3 kept".
 func (s BatchSummary) String() string {
 	files := fmt.Sprintf("%d/%d files", s.Moved+s.Kept, s.Moved+s.Kept+s.Failed)
 	moved := fmt.Sprintf("%d %s", s.Moved, s.Verb)

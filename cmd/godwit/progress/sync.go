@@ -91,7 +91,7 @@ func (s *Sync) timeLeft(p *pb.SyncProgress) string {
 	return "ETA " + terminal.ShortDuration(left)
 }
 
-// SyncAmount is "120/2000 files, 450.0 MiB/1.0 GiB".
+// SyncAmount returns a text like "120/2000 files, 450.0 MiB/1.0 GiB".
 func SyncAmount(p *pb.SyncProgress) string {
 	return fmt.Sprintf("%d/%d files, %s/%s", p.GetFilesDone(), p.GetFilesTotal(), terminal.Bytes(p.GetBytesDone()), terminal.Bytes(p.GetBytesTotal()))
 }

@@ -17,7 +17,7 @@ type tally struct {
 	moved int64
 }
 
-// share is what a transfer adds to a tally.
+// share is the contribution of one transfer to a tally.
 type share struct {
 	completed, failed int
 	position          int64

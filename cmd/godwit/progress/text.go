@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Name is a short name for a transfer: the last segment of the local path or, if the user did not
-// choose that, of the remote URL.
+// Name returns a short name for a transfer: the last segment of its destination. For an upload it
+// uses the source instead, unless there is none or the source was spooled.
 func Name(t *pb.Transfer) string {
 	place := t.GetDestination().GetUrl()
 	if source := t.GetSource().GetUrl(); source != "" && t.GetDirection() == pb.Transfer_UPLOAD && !t.GetUpload().GetSpooled() {
@@ -37,7 +37,7 @@ func RemoteURL(t *pb.Transfer) string {
 	return t.GetSource().GetUrl()
 }
 
-// Amount is "450.0 MiB/1.0 GiB", or without the total when that is unknown.
+// Amount returns a text like "450.0 MiB/1.0 GiB". The total is omitted if it is unknown.
 func Amount(t *pb.Transfer) string {
 	done := terminal.Bytes(Position(t))
 	if size := Total(t); size >= 0 {
@@ -46,7 +46,7 @@ func Amount(t *pb.Transfer) string {
 	return done
 }
 
-// Percent is " 45%", or blank when the size is unknown.
+// Percent returns a text like " 45%", which is blank if the size is unknown.
 func Percent(t *pb.Transfer) string {
 	size := Total(t)
 	switch {

@@ -53,8 +53,8 @@ func (f *settingFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.caFile, "cacert", "", "trust the CA certificates in this PEM `file`, in addition to the system's")
 }
 
-// remote returns the settings of the command line. The argument current supplies the name, and also
-// the URL and the user if the command line has none.
+// remote returns the remote that the command line describes. The name comes from current, as do the
+// URL and the user if the command line has none.
 func (f *settingFlags) remote(a *cli.App, current *pb.Remote) (r *pb.Remote, err error) {
 	r = &pb.Remote{Name: current.GetName(), ReadOnly: f.readOnly, User: f.user, HostKey: f.hostKey, S3: &pb.S3Settings{
 		Endpoint: f.endpoint, Region: f.region, Addressing: f.addressing, Profile: f.profile, Unsigned: f.unsigned, RequesterPays: f.payer == "requester",
@@ -141,8 +141,8 @@ func readText(flag, name string, stdin io.Reader) (string, error) {
 	return string(content), nil
 }
 
-// parseSecret reads a secret file for a kind of place. User is the user name if it is known. Errors
-// never repeat the text.
+// parseSecret parses the text of a secret file for a remote with the given scheme. user is the user
+// name, if it is known. Errors never quote the text.
 func parseSecret(text string, scheme locator.Scheme, user string) (string, *pb.RemoteSecret, error) {
 	if strings.Contains(text, "-----BEGIN ") {
 		return user, &pb.RemoteSecret{PrivateKey: text}, checkPrivateKey(text)

@@ -115,7 +115,7 @@ func (p *Places) Advise(err error, place string) error {
 	return err
 }
 
-// Short returns a place that Locate converts back to the endpoint.
+// Short is the inverse of Locate: it returns the command-line form of an endpoint.
 func (p *Places) Short(m *pb.Endpoint) string {
 	r := p.known[m.GetRemote()]
 	if r == nil {
@@ -153,7 +153,8 @@ func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
 		return e
 	}
 	translate.WithAccount(m, account)
-	// An earlier version would ignore the settings, and use its own server and credentials.
+	// A node of an earlier version would ignore the S3 settings, and use its own server and
+	// credentials.
 	if !p.supported {
 		if _, err := p.lookup("any"); err != nil {
 			return err
@@ -165,6 +166,6 @@ func (p *Places) apply(m *pb.Endpoint, settings remote.S3, field string) error {
 	return nil
 }
 
-// Identity returns a text that differs between endpoints that may name different files. The
-// argument url is the endpoint's URL in canonical form.
+// Identity returns a string that identifies an endpoint. Endpoints that may name different files
+// get different strings. url is the endpoint's URL in canonical form.
 func Identity(url string, m *pb.Endpoint) string { return url + translate.ToAccount(m).Identity() }

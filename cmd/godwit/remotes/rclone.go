@@ -194,8 +194,8 @@ func (s *section) skip(format string, args ...any) {
 	}
 }
 
-// refuse skips a section that sets any of the given options. If godwit ignored such an option, it
-// would access something else.
+// refuse marks the section as skipped if it sets any of the given options. They cannot simply be
+// ignored, because godwit would then access something different from what rclone accesses.
 func (s *section) refuse(keys ...string) {
 	for _, key := range keys {
 		if value := s.take(key); value != "" && value != "false" {

@@ -32,8 +32,8 @@ type embeddedNode struct {
 	mu   sync.Mutex // guards the fields below; held while joining
 	at   attachment
 	left bool
-	// failure is the error with which the node of this process failed. The node is not restarted,
-	// because a new node would fail too, or miss what the old node did.
+	// failure is the error with which the node in this process failed. The node is not restarted,
+	// because a new node would either fail too or not know what the old node did.
 	failure error
 }
 

@@ -63,8 +63,9 @@ type obstacle struct {
 	epoch  int64
 }
 
-// offerSettings notifies the node that this command works on a waiting transfer, which may be
-// waiting for a command with credentials. Starting an already started transfer has no other effect.
+// offerSettings tells the node that this command works on a waiting transfer, because the transfer
+// may be waiting for a command with credentials. It does so by calling Start, which has no other
+// effect on a transfer that is already started.
 func (s *Session) offerSettings(ctx context.Context, t *pb.Transfer, offered map[string]obstacle) {
 	now := obstacle{t.GetWaitReason() + t.GetError().GetCode(), t.GetOwner().GetEpoch()}
 	if now.reason == "" || now == offered[t.GetId()] || t.GetStatus() == pb.Transfer_IDLE || client.Terminal(t.GetStatus()) {

@@ -92,7 +92,8 @@ func (t *Target) openEmbedded(ctx context.Context, a *cli.App) (*Session, error)
 	if _, err := m.current(ctx); err != nil {
 		return nil, err
 	}
-	// The process that runs the node may be killed during a call. This process then runs the node.
+	// The process that runs the node may be killed during a call. This process then takes over the
+	// node, and the call is repeated.
 	c, err := client.New(client.Config{Servers: []string{node.AttachedURL}, HTTPClient: m, RepeatFor: rejoinTimeout})
 	if err != nil {
 		return nil, err
@@ -141,7 +142,8 @@ func joinDataDir(ctx context.Context, a *cli.App, dataDir string, cookies *login
 	return node.Attach(ctx, node.EmbedConfig{
 		DataDir: dataDir, Version: a.Version, Logger: log, SSH: login.SSH(a), Netrc: login.NetrcPath(a), Cookies: cookies.ForNode(),
 		Login: func(host string) (name, password string, ok bool) {
-			// The default login is only for hosts that the user names.
+			// Ignore the default entry of the netrc file, which is only for hosts that the user
+			// names.
 			return strings.Cut(netrc().Login(host, false), ":")
 		},
 	})

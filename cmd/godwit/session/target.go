@@ -53,7 +53,7 @@ func (t *Target) AddServers(cmd *cobra.Command) {
 }
 
 // checkNamespace rejects --namespace without a server, partly because -n means something else in
-// curl, wget and rsync. The environment variable may stay set for commands without a server.
+// curl, wget and rsync. A namespace from the environment variable is not an error.
 func (t *Target) checkNamespace(a *cli.App) error {
 	variable, _ := a.Lookup(option.Variable("namespace"))
 	switch {
@@ -68,7 +68,7 @@ func (t *Target) checkNamespace(a *cli.App) error {
 	return nil
 }
 
-// Flags returns the flags with which a suggested command reaches the same records.
+// Flags returns the flags that a suggested command needs to reach the same server or data folder.
 func (t *Target) Flags() []string {
 	switch {
 	case len(t.Servers) > 0 && t.namespace != "":
@@ -122,7 +122,7 @@ func (t *Target) Command(a *cli.App, cmd *cobra.Command, work func(context.Conte
 	return cmd
 }
 
-// ClusterCommand is Command for functions that only servers have.
+// ClusterCommand is like Command, for commands that require a server.
 func (t *Target) ClusterCommand(a *cli.App, cmd *cobra.Command, work func(context.Context, *Session, []string) error) *cobra.Command {
 	t.AddServers(cmd)
 	a.AddOutput(cmd)

@@ -26,7 +26,7 @@ func NewVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
 	return new(Target).Command(a, v.command(), v.run(a))
 }
 
-// NewClusterVerb makes the command for something that only servers have.
+// NewClusterVerb is like NewVerb, for commands that require a server.
 func NewClusterVerb[T any](a *cli.App, v Verb[T]) *cobra.Command {
 	return new(Target).ClusterCommand(a, v.command(), v.run(a))
 }

@@ -117,7 +117,8 @@ starts immediately. Repeating the command returns the existing set.`,
 			if err != nil {
 				return err
 			}
-			// A server reads the list later, and reports other errors then.
+			// Parse the list here to report errors early. The server reads it later, and reports
+			// other errors then.
 			list, err := manifest.Parse(want.GetManifest(), manifest.Options{MaxBytes: warm.MaxList})
 			if invalid := (*errcode.Error)(nil); errors.As(err, &invalid) {
 				return &failure.Error{Code: string(invalid.Code), Message: "--manifest: " + invalid.Message, Advice: "Correct the list."}

@@ -21,11 +21,11 @@ import (
 	"godwit/transfer/locator"
 )
 
-// maxSeries bounds how many ended transfers of the same command are skipped. A command that is
-// repeated this often is stuck in a loop.
+// maxSeries limits how many ids of a series (ID, ID-2, ID-3…) a command tries before it gives up. A
+// command that is repeated this often is stuck in a loop.
 const maxSeries = 1000
 
-// step is what a command does with an existing transfer that has its id.
+// step is the action that a command takes when a transfer with its id already exists.
 type step int
 
 const (
@@ -38,7 +38,8 @@ const (
 	// stepCheckResult checks the result of a completed transfer, and creates a new transfer if the
 	// result is gone.
 	stepCheckResult
-	// stepCreateNext creates the next transfer in the series of a transfer that has ended.
+	// stepCreateNext replaces an ended transfer with a new one, under the next id of its series
+	// (ID, ID-2, ID-3…).
 	stepCreateNext
 	// stepCancelAndCreateNext is like stepCreateNext, but first removes the bytes of the old
 	// transfer.
@@ -91,7 +92,7 @@ type acquired struct {
 	t *pb.Transfer
 	// done reports that the transfer had already completed and its result still exists.
 	done bool
-	// unchanged: the server said that the source has not changed.
+	// unchanged reports that, according to the server, the source has not changed.
 	unchanged bool
 	// restarts is how often the transfer had restarted before this command.
 	restarts int32
@@ -106,7 +107,8 @@ type acquirer struct {
 	// derivedID reports that the id was derived from source and destination, so a different id may
 	// be used. Otherwise the user chose the id.
 	derivedID bool
-	// onlyNewer: an existing file is kept if it is current, even without a record of its download.
+	// onlyNewer means that an existing file is kept if it is current, even without a record of its
+	// download.
 	onlyNewer bool
 	// continueFile makes the download resume from an existing file at the destination.
 	continueFile bool
@@ -125,7 +127,8 @@ type acquirer struct {
 // that have ended without a result, acquire creates a new transfer with the next id of the series
 // ID, ID-2, ID-3…, because ids are never reused.
 func (q *acquirer) acquire(ctx context.Context, want *pb.Transfer) (acquired, error) {
-	// A canceled call may have started a transfer that would then not be paused.
+	// Give calls a second to finish after cancellation. A call that is cut off may have started a
+	// transfer, which the command would then fail to pause.
 	ctx, cancel := withGrace(ctx, time.Second)
 	defer cancel()
 	if q.onlyNewer {
@@ -201,8 +204,8 @@ func (q *acquirer) lastInSeries(ctx context.Context, base string) (int, error) {
 }
 
 // listUploads returns the number of the newest upload of each series, which saves a call for each
-// file. It returns nil if the number of uploads exceeds the limit most, because separate calls are
-// then cheaper.
+// file. It returns nil if there are more uploads than the argument most allows, because separate
+// calls are then cheaper.
 func listUploads(s *session.Session, ctx context.Context, most int) (map[string]int, error) {
 	newest, n := map[string]int{}, 0
 	for t, err := range s.List(ctx, &pb.ListTransfersRequest{Direction: pb.Transfer_UPLOAD, PageSize: int32(min(most+1, session.PageSize))}) {

@@ -125,9 +125,9 @@ func interruptsUnrepeatable(t *pb.Transfer) bool {
 	return t.GetStatus() == pb.Transfer_RUNNING && once && !idempotent && u.GetIdempotencyKey() == "" && !u.GetRepeatUnsafe()
 }
 
-// retryCommand returns the command that repeats a request that godwit does not retry automatically.
-// Without a server, a retry would stop when its command exits, so the transfer is removed and
-// created again.
+// retryCommand returns the command with which the user can repeat a request that godwit does not
+// retry automatically. Without a server, a retried transfer would stop as soon as the retry command
+// exits, so the transfer must be removed and created again instead.
 func (j *Job) retryCommand(id string) string {
 	if len(j.Target.Servers) > 0 {
 		return terminal.QuoteAll(j.command("retry", id))

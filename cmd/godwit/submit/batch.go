@@ -21,8 +21,8 @@ import (
 	pb "godwit/protos/godwit/v1"
 )
 
-// chunkSize is how many transfers are created with one call, and is the API's maximum.
-// watchedChunkSize applies instead if the transfers share one watch stream afterwards.
+// chunkSize is how many transfers are created with one call; it is the API's maximum.
+// watchedChunkSize is used instead if each chunk is then followed through a single watch stream.
 const (
 	chunkSize        = 1000
 	watchedChunkSize = 256
@@ -88,7 +88,8 @@ func (b *batch) runInOrder(ctx context.Context, all []*outcome) {
 	}
 }
 
-// revise reruns, one at a time, each failed transfer whose request is modified by change.
+// revise calls change for each failed transfer. If change modifies the request, revise runs the
+// transfer again. Transfers are rerun one at a time.
 func (b *batch) revise(ctx context.Context, all []*outcome, change func(*pb.Transfer, *pb.Error) bool) {
 	b.listed, b.q.last = true, nil // the list is out of date
 	for i, o := range all {

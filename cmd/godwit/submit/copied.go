@@ -11,8 +11,9 @@ import (
 	"godwit/transfer/locator"
 )
 
-// sentCurrentVersion reports whether a completed upload has sent the current version of its source
-// in S3 or on a server. It reports true for any other source, and for an object that is gone.
+// sentCurrentVersion reports whether the source of a completed upload is still the version that was
+// sent. Only sources in S3 or on a server are checked. It reports true for any other source, and
+// for an object that is gone.
 func sentCurrentVersion(ctx context.Context, s *session.Session, done, want *pb.Transfer) (bool, error) {
 	scheme, upload := locator.SchemeOf(want.GetSource().GetUrl()), done.GetUpload()
 	switch {

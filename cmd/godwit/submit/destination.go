@@ -94,8 +94,8 @@ func listDownloads(s *session.Session, ctx context.Context, most int) (lastDownl
 	return found, nil
 }
 
-// useExisting does any work that remains after last, the last download to the destination, which
-// may be nil. The result over reports that a new transfer is needed.
+// useExisting tries to reuse last, the latest download to the destination, and does any work that
+// remains. last may be nil. The result over reports that a new transfer is needed.
 func (q *acquirer) useExisting(ctx context.Context, last, want *pb.Transfer) (found acquired, over bool, err error) {
 	switch status := last.GetStatus(); {
 	case status == pb.Transfer_COMPLETED:
@@ -143,9 +143,10 @@ func (q *acquirer) continueLast(ctx context.Context, last, want *pb.Transfer) (f
 	return found, over, err
 }
 
-// create creates a transfer with the next free id of its series. The argument last is the last
-// transfer with the same destination, or nil. An ended transfer that is newer than last was just
-// created, because the node found the result of a transfer whose record had expired.
+// create creates a transfer with the next free id of its series. last is the latest transfer with
+// the same destination, or nil. An id whose transfer has ended is skipped, unless that transfer is
+// newer than last. In that case the node has just created it, after finding the result of a
+// transfer whose record had expired.
 func (q *acquirer) create(ctx context.Context, last, want *pb.Transfer) (acquired, error) {
 	want = proto.CloneOf(want)
 	base := want.GetId()

@@ -83,7 +83,8 @@ func (j *Job) ToStdout(ctx context.Context, s *session.Session, want *pb.Transfe
 	if err != nil {
 		return j.explain(want, err)
 	}
-	// Reading does not resume a transfer whose node has ended; following does.
+	// Follow the transfer while reading it, because reading alone does not resume a transfer whose
+	// node has ended.
 	var last *pb.Transfer
 	var followErr error
 	var follower sync.WaitGroup

@@ -38,7 +38,7 @@ func (q *acquirer) revalidate(ctx context.Context, last, want *pb.Transfer) (fou
 	if err := verifyChecksums(ctx, q.s, last, want); err != nil {
 		return acquired{}, false, err
 	}
-	// The id is derived from the source and the destination.
+	// Ids are derived from the source and the destination, so a matching id means the same URL.
 	sameURL := strings.HasPrefix(last.GetId(), want.GetId())
 	if sameURL && !locator.SchemeOf(want.GetSource().GetUrl()).IsStore() {
 		return acquired{t: last, done: true}, false, nil

@@ -29,12 +29,13 @@ type Job struct {
 	// CustomID reports that the user chose the id. FromStdin reports that the source is standard
 	// input, so a repeated command cannot resume the transfer.
 	CustomID, FromStdin bool
-	// OnlyNewer: an existing file is kept if it is current, even without a record of its download.
+	// OnlyNewer means that an existing file is kept if it is current, even without a record of its
+	// download.
 	OnlyNewer bool
 	// ContinueFile makes a download resume from a file that another program has left at the
 	// destination.
 	ContinueFile bool
-	// InOrder: each of many transfers starts when the one before it has ended.
+	// InOrder means that each transfer of a batch starts only when the previous one has ended.
 	InOrder bool
 	// Revise, if not nil, is called for each failed transfer of a batch after all transfers have
 	// ended. If Revise changes the request and returns true, the transfer runs once more.
@@ -56,7 +57,7 @@ func (j *Job) Add(cmd *cobra.Command) {
 // Detached reports whether the command does not wait.
 func (j *Job) Detached() bool { return j.detach }
 
-// AddWaiting adds the flags of a command whose work always starts.
+// AddWaiting is like Add, but omits --no-start. It is for commands whose work always starts.
 func (j *Job) AddWaiting(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.BoolVar(&j.detach, "detach", false, "submit the work to --server and exit without waiting")

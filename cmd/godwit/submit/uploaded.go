@@ -29,7 +29,7 @@ func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (
 		Source:  &pb.Endpoint{Url: uploadedURL(done), Remote: to.GetRemote()},
 		Headers: slices.Concat(want.GetHeaders(), to.GetHeaders()), Network: cmp.Or(to.GetNetwork(), want.GetNetwork()),
 	}
-	// Given a date to compare, the node describes the file without opening it.
+	// Pass a date to compare with, so that the node describes the file without opening it.
 	there, err := q.s.InspectSource(ctx, file, &pb.InspectSourceRequest{LastModified: done.GetCreateTime().AsTime().Format(http.TimeFormat)})
 	switch code := client.CodeOf(err); {
 	case code == client.CodeUnreachable, code == client.CodeInterrupted, code == client.CodeAuth,
@@ -46,9 +46,10 @@ func (q *acquirer) uploadInPlace(ctx context.Context, done, want *pb.Transfer) (
 	return !replaced, err
 }
 
-// matchesUpload reports whether a file has the size of an upload and the modification time of its
-// source. Some servers set the time of the upload instead. That time is weaker evidence, and is
-// accepted only if the file may not be overwritten.
+// matchesUpload reports whether a file on a server has the size of an upload and the modification
+// time of the upload's source. Some servers set the modification time to the time of the upload
+// instead. That is weaker evidence, and is accepted only if the upload is not allowed to overwrite
+// the file.
 func matchesUpload(there *pb.InspectSourceResponse, done *pb.Transfer) bool {
 	modified, err := time.Parse(http.TimeFormat, there.GetLastModified())
 	if err != nil || there.Size == nil || there.GetSize() != done.GetProgress().GetBytesDone() {

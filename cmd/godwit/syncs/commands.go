@@ -47,8 +47,8 @@ func Commands(a *cli.App) []*cobra.Command {
 	}
 }
 
-// following returns a command that calls start and follows the run. The argument works reports that
-// start makes the run proceed.
+// following sets up cmd to call start and then follow the run of the sync. works reports whether
+// start makes the run proceed, so that the command must keep it going if there is no server.
 func following(a *cli.App, cmd *cobra.Command, works bool, start func(*session.Session, context.Context, string) (*pb.Sync, error)) *cobra.Command {
 	j := &submit.Job{App: a}
 	j.AddWaiting(cmd)

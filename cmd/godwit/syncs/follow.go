@@ -50,9 +50,9 @@ type follower struct {
 	s *session.Session
 	// works reports that, without a server, this command keeps the run going.
 	works bool
-	// again is the command that resumes the run; "" for sync resume.
+	// again is the command line that resumes the run. If it is "", that command is sync resume.
 	again string
-	// listsFiles: the command has selected the files by a list.
+	// listsFiles reports that the command has selected the files by a list.
 	listsFiles bool
 }
 

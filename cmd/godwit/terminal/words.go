@@ -36,7 +36,7 @@ func Labels(labels map[string]string) string {
 	return strings.Join(pairs, " ")
 }
 
-// OrDash keeps an empty cell of a table visible.
+// OrDash returns s, or a dash if s is empty, so that an empty table cell stays visible.
 func OrDash(s string) string {
 	if s == "" {
 		return "-"
@@ -44,7 +44,7 @@ func OrDash(s string) string {
 	return s
 }
 
-// Lowered returns an enum value as it is spelled in output and flags.
+// Lowered returns an enum value in the lower-case spelling of output and flags.
 func Lowered(v any) string {
 	return strings.ToLower(strings.ReplaceAll(fmt.Sprint(v), "_", "-"))
 }

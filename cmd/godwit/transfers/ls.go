@@ -119,6 +119,6 @@ func listTable(a *cli.App, w io.Writer, transfers []*pb.Transfer, now time.Time)
 	tb.Print(w)
 }
 
-// statusColors: red for failed transfers, yellow for paused ones, green for running and completed
-// ones.
+// statusColors shows failed transfers in red, paused ones in yellow, and running and completed ones
+// in green.
 var statusColors = terminal.Palette{"failed": terminal.Red, "paused": terminal.Yellow, "running": terminal.Green, "completed": terminal.Green}

@@ -24,7 +24,8 @@ type watchCommand struct {
 	target  session.Target
 	quiet   cli.Verbosity
 	timeout time.Duration
-	// resume: transfers that no command works on are resumed; otherwise they are only watched.
+	// resume means that transfers that no command works on are resumed. Otherwise they are only
+	// watched.
 	resume bool
 }
 
@@ -123,8 +124,8 @@ func (w *watchCommand) unattended(s *session.Session, t *pb.Transfer) bool {
 	return session.Unattended(t) || paused && !w.resume && s.Embedded()
 }
 
-// checkUnattended returns an error if no command works on any unfinished transfer, because waiting
-// would then be pointless.
+// checkUnattended returns an error if none of the unfinished transfers has a command working on it,
+// because waiting would then be pointless.
 func (w *watchCommand) checkUnattended(s *session.Session, last map[string]*pb.Transfer) error {
 	var ids []string
 	for id, t := range last {

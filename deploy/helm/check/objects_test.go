@@ -74,7 +74,7 @@ func TestObjectsAreWhatKubernetesKnows(t *testing.T) {
 	}
 }
 
-// TestMisspelledFieldIsFound: the check can fail.
+// TestMisspelledFieldIsFound checks that strict decoding rejects misspelled and mistyped fields.
 func TestMisspelledFieldIsFound(t *testing.T) {
 	for _, document := range []string{
 		`{"spec": {"replicsa": 3}}`, `{"spec": {"replicas": "three"}}`, `{"spec": {"template": {"spec": {"containers": [{"readinesProbe": {}}]}}}}`,

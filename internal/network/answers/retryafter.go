@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// RetryAfter returns the delay that a Retry-After header requests, in seconds or as a date, limited
-// to most. It returns 0 for an invalid value. A date is relative to the server's Date header, if
-// present, so that clock skew does not matter. Without Retry-After, the exhausted quotas of a
-// RateLimit header apply.
+// RetryAfter returns the delay that a Retry-After header requests, capped at the argument most. The
+// header may hold seconds or a date; an invalid value gives 0. A date is taken relative to the
+// server's Date header, if present, so that clock skew does not matter. If there is no Retry-After
+// header, RetryAfter returns the time until the exhausted quotas of a RateLimit header are renewed.
 func RetryAfter(h http.Header, now time.Time, most time.Duration) time.Duration {
 	v := strings.TrimSpace(h.Get("Retry-After"))
 	if v == "" {

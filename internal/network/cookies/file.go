@@ -13,7 +13,8 @@ import (
 	"unicode/utf8"
 )
 
-// httpOnlyPrefix marks a line that would otherwise be a comment.
+// httpOnlyPrefix begins the line of an HttpOnly cookie. Other lines that begin with "#" are
+// comments.
 const httpOnlyPrefix = "#HttpOnly_"
 
 // Load adds the cookies of a file in Netscape format. Each line has one cookie with tab-separated

@@ -30,7 +30,7 @@ const (
 type cookie struct {
 	name, value  string
 	domain, path string
-	// subdomains: hosts below the domain get the cookie too.
+	// subdomains is set if hosts below the domain get the cookie too.
 	subdomains, secure, httpOnly bool
 	// expires is zero for a session cookie.
 	expires time.Time
@@ -44,20 +44,23 @@ func (c *cookie) expired(now time.Time) bool { return !c.expires.IsZero() && !c.
 type Jar struct {
 	// Stored, if not nil, is called with the arguments of each Store that has cookies.
 	Stored func(u *url.URL, setCookie []string)
-	// Shared makes all chains of redirects use this jar itself. See [Jar.ForChain].
+	// Shared makes all requests and their redirects use this jar directly, instead of a copy each.
+	// See [Jar.ForChain].
 	Shared bool
 
 	mu       sync.Mutex
 	byDomain map[string][]cookie
 	// loaded has the NAME=VALUE of each cookie from a file.
 	loaded map[string]bool
-	// borrowed: byDomain belongs to another jar, and is copied before the first change.
+	// borrowed is set if byDomain belongs to another jar. The map is then copied before the first
+	// change.
 	borrowed bool
 }
 
-// ForChain returns the jar for one request and its redirects. Unless j is shared, the result is a
-// copy, because a server may store the selected file in a session, which concurrent downloads must
-// not share. A jar that is not shared must not change after the first call. j may be nil.
+// ForChain returns the jar for one request and its redirects. Unless j.Shared is set, the result is
+// a copy of j. The reason is that a server may remember the requested file in a session cookie,
+// which concurrent downloads must not share. If j.Shared is not set, j must not change after the
+// first call. j may be nil.
 func (j *Jar) ForChain() *Jar {
 	switch {
 	case j == nil:
@@ -118,8 +121,9 @@ func (j *Jar) put(c cookie, perDomain, domains int) {
 	j.byDomain[c.domain] = append(all, c)
 }
 
-// Header returns the Cookie header for a request, or "". given is the request's existing header.
-// Its cookies are kept, except those from the jar's file, which the jar selects again.
+// Header returns the Cookie header for a request, or "". given is the request's existing Cookie
+// header. The cookies in given are kept, except those that were loaded from the jar's file: the jar
+// decides again which of those apply to u.
 func (j *Jar) Header(u *url.URL, given string) string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

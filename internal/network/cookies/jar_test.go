@@ -72,7 +72,7 @@ func TestFile(t *testing.T) {
 	if _, expired := j.Names(at("http://h/")); !slices.Equal(expired, []string{"old"}) {
 		t.Errorf("expired: %v", expired)
 	}
-	// A header that was made for /a is sent on to /b.
+	// A Cookie header that was built for /a is reused for a request to /b.
 	if got := j.Header(at("http://h/b"), "mine=1; first=1; header=1"); got != "mine=1; empty=; spaces=1; header=1" {
 		t.Error(got)
 	}

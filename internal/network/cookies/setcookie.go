@@ -71,7 +71,8 @@ func parseDate(text string) time.Time {
 	return time.Time{}
 }
 
-// bind completes a cookie from a response for u, and reports whether that server may set it.
+// bind fills in the default domain and path of a cookie that a response for u has set. It reports
+// whether that server may set the cookie.
 func (c *cookie) bind(u *url.URL) bool {
 	host := hostOf(u)
 	if c.path == "" {

@@ -57,7 +57,8 @@ type Login struct {
 	// nonce is nil for Basic.
 	nonce   *nonce
 	repeats int
-	// answered is set if a nonce from a response to this same request was used.
+	// answered is set if an attempt has used a nonce that the server sent in response to this same
+	// request.
 	answered bool
 }
 

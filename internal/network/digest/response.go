@@ -20,7 +20,7 @@ type algorithm struct {
 	new  func() hash.Hash
 }
 
-// algorithms are ordered by strength. MD5 is the default.
+// algorithms lists the digest algorithms from weakest to strongest. MD5 is the default.
 var algorithms = []algorithm{{"", md5.New}, {"MD5", md5.New}, {"SHA-256", sha256.New}, {"SHA-512-256", sha512.New512_256}}
 
 // nonce is a Digest challenge that can be answered, any number of times.
@@ -34,8 +34,9 @@ type nonce struct {
 	uses atomic.Uint32
 }
 
-// nonce reports whether the challenge can be answered. The protection "auth-int" covers the body, so
-// it is supported only for requests without one.
+// nonce returns the nonce of the challenge, and reports whether the challenge can be answered. The
+// qop value "auth-int" includes the request body in the digest, so it is supported only for
+// requests without a body.
 func (c challenge) nonce(hasBody bool) (*nonce, bool) {
 	n := &nonce{params: c.params}
 	var name string

@@ -18,7 +18,7 @@ import (
 // ServerPolicy(nil, nil).
 type Policy struct {
 	foreground bool
-	// named denies every address outside allow, including public addresses.
+	// named is set if the policy denies every address outside allow, including public addresses.
 	named bool
 	allow []netip.Prefix
 	self  []netip.AddrPort
@@ -160,8 +160,8 @@ func (p Policy) OnlyNamed() Policy {
 	return p
 }
 
-// CheckWebhook is like CheckURL for the URL of a webhook, which must be https unless its host may
-// be at an address that the operator has allowed.
+// CheckWebhook is like CheckURL, for the URL of a webhook. The URL must use https, unless its host
+// may resolve to an address that the operator has allowed.
 func (p Policy) CheckWebhook(raw string) error {
 	u, e := location.Parse(raw)
 	if e != nil {
@@ -179,8 +179,9 @@ func (p Policy) CheckWebhook(raw string) error {
 	return p.OnlyNamed().Check(u, false)
 }
 
-// Check is like CheckURL for a URL in canonical form. Behind a proxy, no local dial checks the
-// address again, and allow permits only literal addresses, not names.
+// Check is like CheckURL, for a URL in canonical form. proxied must be set if the request goes
+// through a proxy. In that case no local dial checks the resolved address, so the allowed networks
+// apply only to literal addresses, not to names.
 func (p Policy) Check(u *url.URL, proxied bool) error {
 	if p.foreground {
 		return nil

@@ -67,7 +67,8 @@ func (h *responseHeader) parseStatus(line string) error {
 		return invalid("its status line has no status code of three digits")
 	}
 	h.status, _ = strconv.Atoi(code) // three digits
-	// Gateways pass on the version of the server behind them, and early servers sent none.
+	// Accept any version number, or none: gateways pass on the HTTP version of the server behind
+	// them, and early servers sent no number.
 	number, versioned := strings.CutPrefix(version, "HTTP/")
 	if version != "HTTP" && (!versioned || len(number) > len("1.1") || strings.Trim(number, ".0123456789") != "") {
 		return invalid("its status line has an unknown HTTP version")
@@ -118,8 +119,8 @@ func withoutControls(value string) string {
 	return string(out)
 }
 
-// parseCodings accepts "chunked" any number of times: a gateway copies the field and adds its own, but
-// frames the body once.
+// parseCodings parses a Transfer-Encoding value. It accepts "chunked" any number of times, because
+// a gateway may copy the field and add its own while chunking the body only once.
 func (h *responseHeader) parseCodings(value string) error {
 	for coding := range strings.SplitSeq(strings.ToLower(value), ",") {
 		switch coding = strings.Trim(coding, " \t"); {

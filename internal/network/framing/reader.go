@@ -46,8 +46,8 @@ type Reader struct {
 	maxHeader int
 	toHEAD    atomic.Bool
 
-	// Read delivers the bytes in rewritten, then passes left bytes of the input through unchanged,
-	// and then continues with the part in next.
+	// Read first delivers the bytes in rewritten. It then passes input through unchanged; left is
+	// the number of such bytes. After that it parses the part of the response that next names.
 	rewritten []byte
 	left      int64
 	next      part
@@ -123,8 +123,9 @@ func (r *Reader) readHeader() error {
 	return nil
 }
 
-// checkStart fails at the first byte that belongs to another protocol, whose server may never send
-// an empty line.
+// checkStart checks the start of a response, and fails at the first byte that cannot be HTTP. It
+// does not wait for the end of the header, because a server of another protocol may never send an
+// empty line.
 func (r *Reader) checkStart() error {
 	const start = "HTTP"
 	for n := 1; n <= len(start); n++ {
@@ -159,8 +160,8 @@ func (r *Reader) readLines(what string) ([]byte, error) {
 	}
 }
 
-// readLine returns a line without its end, and its size with the end. The line is valid until the next
-// read. The error is bufio.ErrTooLong if the size would exceed limit.
+// readLine returns a line without its line ending, and the line's size including the ending. The
+// line is valid until the next read. The error is bufio.ErrTooLong if the size would exceed limit.
 func (r *Reader) readLine(limit int) (line []byte, size int, err error) {
 	line, err = r.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// escapePath percent-encodes the characters that people write in the path of a URL or URL reference
-// although RFC 3986, section 3.3, forbids them. Otherwise package net/url re-encodes such a path
-// from its decoded form, which turns an encoded slash into a slash.
+// escapePath percent-encodes the characters in the path of a URL or URL reference that people
+// commonly write although RFC 3986, section 3.3, forbids them. Otherwise package net/url would
+// re-encode the path from its decoded form, and so turn an encoded slash into a real one.
 func escapePath(raw string) string {
 	start := pathStart(raw)
 	end := len(raw)

@@ -32,7 +32,8 @@ type Environment struct {
 type Config struct {
 	// env is nil for a text from Parse.
 	env *Environment
-	// options take precedence for the target, and do not apply to its jump hosts.
+	// options are the directives given as with "ssh -o". They take precedence over lines for the
+	// target host, and do not apply to its jump hosts.
 	options, lines []line
 	files          int
 }
@@ -40,7 +41,7 @@ type Config struct {
 // line is one directive. Its keyword is in lower case.
 type line struct {
 	keyword, value string
-	// host is set for "host", included for "include".
+	// host is set if the keyword is "host". included is set if the keyword is "include".
 	host     *ssh_config.Host
 	included [][]line
 }
@@ -85,15 +86,16 @@ func (c *Config) read(file string) ([]line, error) {
 	return c.parse(string(text))
 }
 
-// The library fails on most Match lines, looks for included files in a home folder other than
-// $HOME, and treats any "#" as the start of a comment. All three are masked before the library gets
-// the text.
+// The parser library has three problems. It fails on most Match lines, it looks for included files
+// in a home folder other than $HOME, and it treats any "#" as the start of a comment. These three
+// constructs are therefore masked before the library gets the text.
 const (
 	maskedKeyword = "masked-"
 	maskedHash    = "\x00"
 )
 
-// The library converts keywords to lower case, which turns "İ" into "i".
+// The pattern also matches "İ", because the library converts keywords to lower case, which turns
+// "İ" into "i".
 var masks = sync.OnceValues(func() (keyword, hash *regexp.Regexp) {
 	return regexp.MustCompile(`(?im)^ *([iİ]nclude|match)\b`), regexp.MustCompile(`(?m)^([^#\n]*[^ #\n])#`)
 })
@@ -115,7 +117,8 @@ func (c *Config) parse(text string) (lines []line, err error) {
 			if !ok {
 				continue
 			}
-			// Value lacks the outer quotes even of a list, so the original text is used.
+			// Use the original text, because the library strips the outer quotes from pair.Value
+			// even if the value is a list of quoted words.
 			value := strings.TrimLeft(strings.TrimPrefix(strings.TrimSpace(withoutComment(pair)), pair.Key), " =")
 			l := line{keyword: strings.TrimPrefix(strings.ToLower(pair.Key), maskedKeyword), value: strings.ReplaceAll(value, maskedHash, "#")}
 			if l.keyword == "include" {

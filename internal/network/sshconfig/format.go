@@ -12,7 +12,8 @@ func Format(asked Host, r Route) string {
 	var jumps []string
 	last := len(r.Hosts) - 1
 	for i, h := range r.Hosts[:last] {
-		// A jump host may have the name of the target, with other settings.
+		// Give each jump host an alias, because it may have the same name as the target but
+		// different settings.
 		alias := fmt.Sprintf("jump%d.%s.invalid", i+1, strings.ReplaceAll(asked.Name, ":", "-"))
 		jumps = append(jumps, alias)
 		text.WriteString(formatHost(Host{Name: alias}, h, ""))

@@ -8,8 +8,8 @@ import (
 	"github.com/kevinburke/ssh_config"
 )
 
-// keywords are the supported directives. True marks directives whose lines accumulate; for the
-// others, the first line takes precedence.
+// keywords holds the supported directives. The value is true if repeated lines of a directive
+// accumulate, and false if only the first line applies.
 var keywords = map[string]bool{
 	"hostname": false, "port": false, "user": false, "proxyjump": false, "proxycommand": false,
 	"identityfile": true, "certificatefile": true, "identitiesonly": false, "identityagent": false,
@@ -51,15 +51,16 @@ func (s *search) walk(lines []line) {
 				s.walk(file)
 			}
 		case strings.HasPrefix(l.keyword, "proxy") && s.found["proxyjump"] != nil, l.keyword == "proxyjump" && s.found["proxycommand"] != nil:
-			// Of these two directives, the first takes precedence.
+			// Ignore this line: of ProxyJump and ProxyCommand, the one that appears first takes
+			// precedence.
 		case supported && (addsUp || s.found[l.keyword] == nil):
 			s.found[l.keyword] = append(s.found[l.keyword], l.value)
 		}
 	}
 }
 
-// matches evaluates a Match line. If the result depends on a criterion that is not supported, it is
-// false, and unknown names that criterion.
+// matches evaluates a Match line. If the result depends on an unsupported criterion, holds is false
+// and unknown names that criterion.
 func (s *search) matches(criteria []string) (holds bool, unknown string) {
 	var local string
 	if s.config.env != nil {

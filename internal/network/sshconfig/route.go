@@ -24,7 +24,7 @@ type Host struct {
 	KeyAlias string
 	// The lists of algorithms are in the syntax of ssh.
 	Ciphers, KeyExchanges, MACs, HostKeyAlgorithms string
-	// IdentitiesOnly omits the agent's keys that no file names.
+	// IdentitiesOnly restricts the agent's keys to those that a configured key file names.
 	IdentitiesOnly bool
 	// Agent is a socket, or NoAgent.
 	Agent                                            string
@@ -54,16 +54,17 @@ type Route struct {
 // ErrProxyCommand means that a host is reached through a program.
 var ErrProxyCommand = errors.New("godwit does not run a ProxyCommand")
 
-// Route returns the route to a host. Only the name, the port and the user of asked are set. The
-// port and the user are optional, and take precedence over the configuration.
+// Route returns the route to a host. asked holds only a name and, optionally, a port and a user.
+// That port and user take precedence over the configuration.
 func (c *Config) Route(asked Host) (Route, error) {
 	var r Route
 	err := c.extend(&r, asked, c.options, nil)
 	return r, err
 }
 
-// extend adds a host to a route, after its jump hosts. following has the ProxyJump values that led
-// to the host, so that a line for all hosts does not route a jump host through itself.
+// extend appends the jump hosts of a host to r, followed by the host itself. following holds the
+// ProxyJump values that are already being followed. It keeps a ProxyJump line that applies to all
+// hosts from routing a jump host through itself.
 func (c *Config) extend(r *Route, asked Host, options []line, following []string) error {
 	s := &search{config: c, asked: asked, found: map[string][]string{}}
 	s.walk(options)

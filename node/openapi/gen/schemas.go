@@ -38,7 +38,8 @@ func messageSchema(message protoreflect.MessageDescriptor) object {
 	if strings.HasSuffix(name, "Request") {
 		schema["additionalProperties"] = false
 	}
-	// oapi-codegen declares a type OPERATIONResponse for each operation.
+	// Rename the Go type to avoid a clash: oapi-codegen declares its own type OPERATIONResponse for
+	// each operation.
 	if operation, found := strings.CutSuffix(name, "Response"); found && operation != "" {
 		schema["x-go-name"] = operation + "Answer"
 	}

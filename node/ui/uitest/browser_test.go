@@ -19,8 +19,9 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// unusedFeatures start extra processes, for the browser's own toolbar and for each navigation.
-// Versions that do not know a name ignore it.
+// unusedFeatures are browser features that the tests disable, because they start extra processes
+// for the browser's toolbar and for each navigation. A browser version ignores the names that it
+// does not know.
 const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
 	"PreloadTopChromeWebUI,SpareRendererForSitePerProcess,BackForwardCache,ProactivelySwapBrowsingInstance"
 

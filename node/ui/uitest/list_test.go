@@ -96,7 +96,8 @@ func TestCancelSeveral(t *testing.T) {
 	p.rowShows(prefix+"-1", "Not started")
 }
 
-// Counts and groups are filters, a search narrows them, and new transfers appear automatically.
+// The counts and groups on the page act as filters, a search narrows the list further, and new
+// transfers appear automatically.
 func TestFindTransfers(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "n1")

@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	// The tests wait for processes more than they compute.
+	// Run more tests in parallel, because they mostly wait for processes.
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
 	}

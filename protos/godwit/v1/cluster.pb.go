@@ -657,7 +657,7 @@ func (x *ListLinksResponse) GetLinks() []*Link {
 type OpenLinkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// At most 31 days; 0 ends an opening.
+	// How long the link stays open, at most 31 days. 0 ends the current opening.
 	Duration *durationpb.Duration `protobuf:"bytes,2,opt,name=duration,proto3" json:"duration,omitempty"`
 	// The name of the requester, at most 1024 bytes.
 	By            string `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`

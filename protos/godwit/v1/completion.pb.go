@@ -27,7 +27,7 @@ type CompletionGroup_Status int32
 
 const (
 	CompletionGroup_STATUS_UNSPECIFIED CompletionGroup_Status = 0
-	// Accepts members; never fires.
+	// The group accepts members. It does not fire (run its task) in this status.
 	CompletionGroup_OPEN CompletionGroup_Status = 1
 	// Accepts no more members; waits for its members to end.
 	CompletionGroup_ENABLED CompletionGroup_Status = 2
@@ -507,10 +507,10 @@ func (x *TaskSummary) GetAttempts() int32 {
 // SubmitTemplate creates one transfer for each completed member.
 type SubmitTemplate struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The template. Its source, destination, label values and group may contain variables: {id} and
-	// {destination} of the member, {name} for the last segment of that destination, {group} for the
-	// completion group, and {task} for the task. The id of a new transfer is derived from the task
-	// and the member.
+	// The template for the new transfers. Its source, destination, label values and group may contain
+	// variables. {id} and {destination} are those of the member, and {name} is the last segment of
+	// that destination. {group} is the completion group, and {task} is the task. The id of a new
+	// transfer is derived from the task and the member.
 	Transfer      *Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

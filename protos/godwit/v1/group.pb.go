@@ -82,8 +82,8 @@ const (
 	// Before or after the member that the field other names.
 	MoveTransferRequest_BEFORE MoveTransferRequest_Where = 3
 	MoveTransferRequest_AFTER  MoveTransferRequest_Where = 4
-	// Makes the member the current one. It and all members after it run before the members that
-	// preceded it, and running members give up their turns.
+	// Skips ahead to the member, as in a playlist. The member and all members after it run before
+	// the members that preceded it, and running members give up their turns.
 	MoveTransferRequest_PLAY_FROM_HERE MoveTransferRequest_Where = 5
 )
 

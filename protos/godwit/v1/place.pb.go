@@ -161,7 +161,7 @@ type Entry struct {
 	Dir     bool                   `protobuf:"varint,4,opt,name=dir,proto3" json:"dir,omitempty"`
 	// A symbolic link, which is not followed.
 	Link *bool `protobuf:"varint,5,opt,name=link,proto3,oneof" json:"link,omitempty"`
-	// The text of a link, if the server reports it.
+	// The target of a symbolic link, if the server reports it.
 	Target *string `protobuf:"bytes,6,opt,name=target,proto3,oneof" json:"target,omitempty"`
 	// A device, a pipe or a socket.
 	Special *bool `protobuf:"varint,7,opt,name=special,proto3,oneof" json:"special,omitempty"`

@@ -156,7 +156,8 @@ type Sync_Delete int32
 
 const (
 	Sync_DELETE_UNSPECIFIED Sync_Delete = 0
-	// Deletes only files that this sync has written or adopted.
+	// Deletes only files that this sync has written, or has adopted because they already had the
+	// right content.
 	Sync_OWN Sync_Delete = 1
 	Sync_ALL Sync_Delete = 2
 )
@@ -337,9 +338,9 @@ type Sync struct {
 	// 1 to 64 of [A-Za-z0-9_-], beginning with a letter or digit. Derived from source and
 	// destination when empty.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The two folders as source and destination, and the settings for all files: headers, network,
-	// objectHeaders, priority, costPolicy, connections, partSize, retries and labels. Its limitRate
-	// applies to the whole run.
+	// The template for the transfer of each file. Its source and destination are the two folders. Its
+	// headers, network, objectHeaders, priority, costPolicy, connections, partSize, retries and
+	// labels apply to every file. Its limitRate applies to the whole run.
 	Template *Transfer   `protobuf:"bytes,2,opt,name=template,proto3" json:"template,omitempty"`
 	Filter   *SyncFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// VERSION when unspecified.
@@ -349,8 +350,8 @@ type Sync struct {
 	// Nothing is deleted when unspecified.
 	Delete Sync_Delete `protobuf:"varint,6,opt,name=delete,proto3,enum=godwit.v1.Sync_Delete" json:"delete,omitempty"`
 	// The limit above which deletions wait for approval: a number of files, a percentage of the
-	// destination such as "25%", or "off". When empty, approval is needed for more than 10 % and more
-	// than 100 files.
+	// destination such as "25%", or "off". When empty, approval is needed if the deletions exceed
+	// both 10 % and 100 files.
 	MaxDelete string `protobuf:"bytes,7,opt,name=max_delete,json=maxDelete,proto3" json:"max_delete,omitempty"`
 	// The URL of a folder on the destination's server that receives replaced and deleted files.
 	BackupDir string `protobuf:"bytes,8,opt,name=backup_dir,json=backupDir,proto3" json:"backup_dir,omitempty"`

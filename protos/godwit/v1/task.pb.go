@@ -142,7 +142,8 @@ type Task struct {
 	Id     string      `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Status Task_Status `protobuf:"varint,2,opt,name=status,proto3,enum=godwit.v1.Task_Status" json:"status,omitempty"`
 	Kind   Task_Kind   `protobuf:"varint,3,opt,name=kind,proto3,enum=godwit.v1.Task_Kind" json:"kind,omitempty"`
-	// The trigger of the task: either this field or the next is set.
+	// The completion group that triggered the task. If a transfer triggered it, the next field is set
+	// instead.
 	CompletionGroup string `protobuf:"bytes,4,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	Transfer        string `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	Attempts        int32  `protobuf:"varint,6,opt,name=attempts,proto3" json:"attempts,omitempty"`

@@ -340,8 +340,9 @@ func (x *Binding) GetCreateTime() *timestamppb.Timestamp {
 // Caller describes the identity of a caller.
 type Caller struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "root" for a token of --api-token-file, NAMESPACE/NAME for a token of a namespace, NAME for
-	// a token of the cluster, ISSUER:SUBJECT for an OIDC token, and "api" without authentication.
+	// The form of the name depends on the credential. It is "root" for a token from --api-token-file,
+	// NAMESPACE/NAME for a namespace's token, NAME for a cluster token, and ISSUER:SUBJECT for an
+	// OIDC token. Without authentication it is "api".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The caller's highest role in the namespace: a role of Token, or "root".
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`

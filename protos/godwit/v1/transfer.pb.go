@@ -84,7 +84,7 @@ const (
 	// Waits for a slot, or for its next attempt.
 	Transfer_QUEUED  Transfer_Status = 2
 	Transfer_RUNNING Transfer_Status = 3
-	// Has pause reasons; keeps its bytes.
+	// Does not run, for the reasons in pause_reasons. The bytes already transferred are kept.
 	Transfer_PAUSED    Transfer_Status = 4
 	Transfer_COMPLETED Transfer_Status = 5
 	Transfer_CANCELED  Transfer_Status = 6
@@ -546,7 +546,8 @@ type Transfer struct {
 	Retries *int32 `protobuf:"varint,29,opt,name=retries,proto3,oneof" json:"retries,omitempty"`
 	// HTTP statuses (400 to 599) that pause the transfer instead of failing it.
 	RecoverableStatuses []int32 `protobuf:"varint,30,rep,packed,name=recoverable_statuses,json=recoverableStatuses,proto3" json:"recoverable_statuses,omitempty"`
-	// Fetches first the ranges that readers of the content request; see docs/streaming.md.
+	// Gives priority to the ranges that clients are reading while the download runs; see
+	// docs/streaming.md.
 	RandomAccess bool `protobuf:"varint,31,opt,name=random_access,json=randomAccess,proto3" json:"random_access,omitempty"`
 	// The expected size in bytes. Content of a different size is refused.
 	ExpectedSize *int64 `protobuf:"varint,32,opt,name=expected_size,json=expectedSize,proto3,oneof" json:"expected_size,omitempty"`
@@ -589,16 +590,16 @@ type Transfer struct {
 	// Sets the modification time of the result to the time that the server reports, if the
 	// destination supports that.
 	RemoteTime bool `protobuf:"varint,48,opt,name=remote_time,json=remoteTime,proto3" json:"remote_time,omitempty"`
-	// The location of the first bytes of a download, which another program has fetched:
-	// file:///abs/path or s3://bucket/key. The bytes are used if their last 64 KiB match the source.
-	// If the location is the destination itself, the whole content replaces it.
+	// The location of a partial download made by another program: file:///abs/path or
+	// s3://bucket/key. Its bytes are used as the beginning of the content if their last 64 KiB match
+	// the source. If this location is the destination itself, the finished download replaces it.
 	ContinueFrom *Endpoint `protobuf:"bytes,49,opt,name=continue_from,json=continueFrom,proto3" json:"continue_from,omitempty"`
 	// Input only: the headers of a result in S3, such as Content-Type, Cache-Control,
 	// x-amz-storage-class, x-amz-server-side-encryption, x-amz-acl, x-amz-tagging and
 	// x-amz-meta-NAME.
 	ObjectHeaders []*Header `protobuf:"bytes,50,rep,name=object_headers,json=objectHeaders,proto3" json:"object_headers,omitempty"`
-	// Output only: what a paused transfer that resumes automatically is waiting for, such as a link.
-	// retry_time has the time at which it resumes.
+	// Output only: what a paused transfer is waiting for, such as a link, if it will resume
+	// automatically. retry_time is the time at which it resumes.
 	WaitReason string `protobuf:"bytes,51,opt,name=wait_reason,json=waitReason,proto3" json:"wait_reason,omitempty"`
 	// The transfer does not run before this time, unless it is resumed.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,52,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
@@ -1074,9 +1075,9 @@ type Network struct {
 	// The proxy for every host that no_proxy does not name: an http://, https:// or socks5:// URL,
 	// with user name and password if the proxy requires them.
 	Proxy string `protobuf:"bytes,1,opt,name=proxy,proto3" json:"proxy,omitempty"`
-	// Proxies that take precedence over proxy for URLs of their schemes. They are never used for the
-	// node's own machine. URLs without a proxy in this message use the proxy of the node's
-	// configuration.
+	// Proxies for the URLs of one scheme each. They take precedence over proxy, and are never used
+	// for the node's own machine. If this message has no proxy for a URL, the proxy from the node's
+	// configuration is used.
 	HttpProxy  string `protobuf:"bytes,2,opt,name=http_proxy,json=httpProxy,proto3" json:"http_proxy,omitempty"`
 	HttpsProxy string `protobuf:"bytes,3,opt,name=https_proxy,json=httpsProxy,proto3" json:"https_proxy,omitempty"`
 	// Hosts, domains and networks that are reached directly, separated by commas;
@@ -1097,7 +1098,8 @@ type Network struct {
 	// The SHA-256 fingerprint of an SFTP server's host key, in the form SHA256:… that ssh prints.
 	// Separate several fingerprints with commas. When empty, the node must already know the key.
 	HostKey string `protobuf:"bytes,10,opt,name=host_key,json=hostKey,proto3" json:"host_key,omitempty"`
-	// Like http_proxy, for ftp:// and ftps:// URLs and for sftp:// URLs respectively.
+	// Like http_proxy: ftp_proxy applies to ftp:// and ftps:// URLs, and sftp_proxy applies to
+	// sftp:// URLs.
 	FtpProxy  string `protobuf:"bytes,11,opt,name=ftp_proxy,json=ftpProxy,proto3" json:"ftp_proxy,omitempty"`
 	SftpProxy string `protobuf:"bytes,12,opt,name=sftp_proxy,json=sftpProxy,proto3" json:"sftp_proxy,omitempty"`
 	// Accepts any certificate of an https:// proxy that this message names. The proxy of
@@ -1271,8 +1273,8 @@ type Upload struct {
 	// Output only: the modification time of the source when the transfer was created. Absent for a
 	// form, where each part has its own.
 	SourceTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=source_time,json=sourceTime,proto3" json:"source_time,omitempty"`
-	// The name of the content at a destination that ends in a slash, such as "photos/a.jpg". A PUT
-	// appends the name to the URL; other protocols send the name to the server.
+	// The file name to upload under, such as "photos/a.jpg", if the destination ends in a slash. A
+	// PUT appends the name to the URL; other protocols send the name to the server.
 	Name string `protobuf:"bytes,14,opt,name=name,proto3" json:"name,omitempty"`
 	// Other servers, such as https://upload.example.com, to which the server may redirect the content
 	// and the headers.
@@ -2045,10 +2047,12 @@ type Endpoint struct {
 	Headers []*Header `protobuf:"bytes,2,rep,name=headers,proto3" json:"headers,omitempty"`
 	// Input only: how the server of this source or destination is reached.
 	Network *Network `protobuf:"bytes,3,opt,name=network,proto3" json:"network,omitempty"`
-	// The remote whose credentials and settings are used; url must be below its root. On input,
-	// the url NAME:PATH sets both fields. For the source and the destination only.
+	// The remote whose credentials and settings are used; url must be below the remote's root. In a
+	// request, a url of the form NAME:PATH sets both url and remote. Only the source and the
+	// destination can have a remote.
 	Remote string `protobuf:"bytes,10,opt,name=remote,proto3" json:"remote,omitempty"`
-	// For an s3:// source or destination without a remote. With a remote it is output only.
+	// The S3 settings of an s3:// source or destination. If the endpoint has a remote, this field is
+	// output only.
 	S3            *S3Settings `protobuf:"bytes,11,opt,name=s3,proto3" json:"s3,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2128,7 +2132,8 @@ type S3Settings struct {
 	Region   string `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
 	// "path" or "virtual"; automatic when empty.
 	Addressing string `protobuf:"bytes,3,opt,name=addressing,proto3" json:"addressing,omitempty"`
-	// A profile in the AWS files of the command. A service refuses it.
+	// The name of a profile in the AWS configuration files. Only the command line supports it; a
+	// service refuses it.
 	Profile string `protobuf:"bytes,4,opt,name=profile,proto3" json:"profile,omitempty"`
 	// Requests are sent without credentials.
 	Unsigned bool `protobuf:"varint,5,opt,name=unsigned,proto3" json:"unsigned,omitempty"`
@@ -2480,8 +2485,9 @@ type Response struct {
 	ActualUrl  string    `protobuf:"bytes,1,opt,name=actual_url,json=actualUrl,proto3" json:"actual_url,omitempty"`
 	StatusCode int32     `protobuf:"varint,2,opt,name=status_code,json=statusCode,proto3" json:"status_code,omitempty"`
 	Headers    []*Header `protobuf:"bytes,3,rep,name=headers,proto3" json:"headers,omitempty"`
-	// For a download, ranges work and the validator allows joining responses. For an upload, an
-	// interrupted attempt resumes where it stopped.
+	// Whether the transfer can resume. For a download, this means that the server supports ranges and
+	// that its validator (ETag or date) makes it safe to combine responses. For an upload, it means
+	// that an interrupted attempt resumes where it stopped.
 	Resumable bool `protobuf:"varint,4,opt,name=resumable,proto3" json:"resumable,omitempty"`
 	// For an upload, how many bytes of the response body were kept (see ReadTransfer), and whether
 	// the body was truncated.
@@ -3363,7 +3369,7 @@ type UpdateTransferRequest struct {
 	ReplaceHeaders bool                   `protobuf:"varint,5,opt,name=replace_headers,json=replaceHeaders,proto3" json:"replace_headers,omitempty"`
 	Priority       PriorityClass_Priority `protobuf:"varint,6,opt,name=priority,proto3,enum=godwit.v1.PriorityClass_Priority" json:"priority,omitempty"`
 	CostPolicy     CostClass_CostPolicy   `protobuf:"varint,7,opt,name=cost_policy,json=costPolicy,proto3,enum=godwit.v1.CostClass_CostPolicy" json:"cost_policy,omitempty"`
-	// A rate removes the schedule, and a schedule removes the rate.
+	// Setting a rate removes the rate schedule, and setting a schedule removes the rate.
 	LimitRate         *int64 `protobuf:"varint,8,opt,name=limit_rate,json=limitRate,proto3,oneof" json:"limit_rate,omitempty"`
 	LimitRateSchedule string `protobuf:"bytes,90,opt,name=limit_rate_schedule,json=limitRateSchedule,proto3" json:"limit_rate_schedule,omitempty"`
 	// Names of headers to be removed.
@@ -3377,7 +3383,7 @@ type UpdateTransferRequest struct {
 	Group *string `protobuf:"bytes,12,opt,name=group,proto3,oneof" json:"group,omitempty"`
 	// Replaces all network settings.
 	Network *Network `protobuf:"bytes,13,opt,name=network,proto3" json:"network,omitempty"`
-	// A time that has passed lets the transfer run.
+	// The new start time. A time in the past lets the transfer run.
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	WhileAttached *bool                  `protobuf:"varint,15,opt,name=while_attached,json=whileAttached,proto3,oneof" json:"while_attached,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3573,9 +3579,9 @@ func (x *StartTransferRequest) GetId() string {
 type PauseTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The caller is only ceasing to work on the transfer. The pause has the reason SYSTEM_POLICY, and
-	// another caller that works on the transfer resumes it. Has no effect if a user has paused the
-	// transfer.
+	// The pause is not a user's request: the caller has merely stopped working on the transfer. The
+	// pause reason is SYSTEM_POLICY, and any other caller that works on the transfer resumes it. Has
+	// no effect if a user has paused the transfer.
 	Unattended    bool `protobuf:"varint,2,opt,name=unattended,proto3" json:"unattended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3972,7 +3978,8 @@ func (x *BulkTransfersRequest) GetReason() string {
 
 type BulkTransfersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The number of transfers to which the action applies, and the first 1000 of them.
+	// matched is the number of transfers to which the action applies. ids lists the first 1000 of
+	// them.
 	Matched int32    `protobuf:"varint,1,opt,name=matched,proto3" json:"matched,omitempty"`
 	Ids     []string `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
 	// The number of transfers that were changed.

@@ -97,9 +97,9 @@ type WarmSet struct {
 	// The template for the completion group of each run, with settings such as a webhook. A run that
 	// finds nothing new has no completion group.
 	CompletionGroup *CompletionGroup `protobuf:"bytes,4,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
-	// The schedule: the time from the start of one run to the next, or a cron expression of five
-	// fields, by the clock of the node. If neither is set, the set runs when it is created and
-	// whenever RunWarmSet is called.
+	// The schedule is either an interval (every), measured from the start of one run to the next, or
+	// a cron expression of five fields, evaluated by the node's clock. If neither is set, the set
+	// runs when it is created and whenever RunWarmSet is called.
 	Every *durationpb.Duration `protobuf:"bytes,5,opt,name=every,proto3" json:"every,omitempty"`
 	Cron  string               `protobuf:"bytes,6,opt,name=cron,proto3" json:"cron,omitempty"`
 	// At most 5000; 1000 when 0.

@@ -11,8 +11,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// tree has names whose byte order differs from the order of a walk that sorts each folder by name,
-// and from the order of a locale.
+// tree holds paths that are chosen so that their byte order differs both from a locale's order and
+// from the order of a walk that sorts each folder by name.
 var tree = []string{"B", "a-b", "a.b", "a/b", "a/c/d", "a0", "b/a", "empty"}
 
 func (p Place) testLister(t *testing.T) {
@@ -124,7 +124,8 @@ func (p Place) testRemover(t *testing.T) {
 	remover := p.Backend.(backend.Remover)
 	const kept = "remove/folder/kept"
 	p.Files.Put(t, kept, []byte(kept), longAgo)
-	// These files match if a name is treated as a pattern or decoded twice.
+	// A backend would wrongly remove these files if it treated a name as a pattern or decoded it
+	// twice.
 	bystanders := []string{"remove/a", "remove/A", "remove/a b"}
 	for _, name := range bystanders {
 		p.Files.Put(t, name, []byte(name), longAgo)

@@ -18,10 +18,10 @@ import (
 	"godwit/transfer/remote"
 )
 
-// cutCases is the number of reads and of writes that are cut.
+// cutCases is how many reads, and how many writes, are interrupted by cutting their connections.
 const cutCases = 8
 
-// coded returns err, which the contract requires to be an *errcode.Error.
+// coded returns err as an *errcode.Error, the type that the backend contract requires.
 func coded(t *testing.T, err error) *errcode.Error {
 	t.Helper()
 	e, ok := errors.AsType[*errcode.Error](err)

@@ -51,7 +51,8 @@ func (r *Relay) CutAfter(n int64) {
 	r.budget = n
 }
 
-// listen opens a new port and relays its connections; with once, only the first connection.
+// listen opens a new port and relays its connections to server. If once is set, only the first
+// connection is relayed.
 func (r *Relay) listen(server string, once bool) (*net.TCPAddr, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -143,7 +144,8 @@ func (r *Relay) relayData(reply []byte) []byte {
 	return fmt.Appendf(nil, "%s%d|", match[1], addr.Port)
 }
 
-// spend returns how many of n bytes may pass, and whether the cut follows them.
+// spend returns how many of the next n bytes may be relayed, and whether the connections must be
+// cut after those bytes.
 func (r *Relay) spend(n int) (int, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -84,8 +84,8 @@ func Run(t *testing.T, p Place) {
 	}
 }
 
-// sizes includes an empty file, and sizes on both sides of the limit up to which files are read
-// whole when opened.
+// sizes holds the file sizes to test. They include zero, and sizes on both sides of the limit up to
+// which a backend reads the whole file as soon as it is opened.
 var sizes = []int{0, 1, 5000, 256 << 10, 256<<10 + 1, 600_001}
 
 // oddNames are valid on every server, but have a special meaning in a URL, a shell or a listing.

@@ -195,8 +195,9 @@ func (p Place) testCutWrites(t *testing.T) {
 		if e != nil {
 			failures++
 		}
-		// A lost session costs one attempt. A server is unavailable while it still locks the file
-		// for the request that was cut.
+		// Allow several attempts, because a lost session uses up one. Until the deadline, do not
+		// count attempts that find the server unavailable: it may still hold a lock on the file for
+		// the request that was cut.
 		for retries, deadline := 0, time.Now().Add(time.Minute); e != nil && retries < 3; {
 			if e = s.attempt(t.Context()); e == nil || e.Code != errcode.StatusRetry || time.Now().After(deadline) {
 				retries++

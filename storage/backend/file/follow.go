@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// follow returns the target of the link name in the folder below top. It returns nil if the link is
-// broken, leads out of top, or leads to a folder that the path has passed through, which is a loop.
+// follow returns the target of the symbolic link at top/below/name. It returns nil if the link is
+// broken, leads out of top, or forms a loop by leading to a folder that is already on the path.
 func follow(top, below, name string) fs.FileInfo {
 	root, err := filepath.EvalSymlinks(top)
 	if err != nil {
@@ -30,8 +30,8 @@ func follow(top, below, name string) fs.FileInfo {
 	return info
 }
 
-// resolve returns the path of a folder relative to top, with links resolved. It returns the
-// argument below if that path is unknown.
+// resolve resolves the links in the folder path top/below, and returns the result relative to top.
+// If the result cannot be determined, it returns below unchanged.
 func resolve(top, below string) string {
 	root, err := filepath.EvalSymlinks(top)
 	target, err2 := filepath.EvalSymlinks(filepath.Join(top, below))

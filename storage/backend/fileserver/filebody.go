@@ -16,8 +16,9 @@ import (
 // The size that an SFTP or FTP server reports is a hint: gateways, mainframes and generated files
 // report 0, too little, too much or nothing. A file ends where the protocol signals its end.
 
-// smallFile is the reported size up to which a file is read before its response is returned. The
-// response then has the true size, and no second request is needed if the hint was wrong.
+// smallFile is the size limit for reading ahead. A file whose reported size is within the limit is
+// read before its response is returned. The response then has the true size, so a wrong reported
+// size does not cost a second request.
 const smallFile = 256 << 10
 
 // FileStream reads an open file on an SFTP or FTP server, starting at the offset of its response.
@@ -90,7 +91,7 @@ type fileBody struct {
 	// at is the offset of the next byte. end is the end of the range, or content.UnknownSize if the
 	// file is read to its end regardless of its size.
 	at, end int64
-	// growing accepts a file that is appended to.
+	// growing allows the file to be appended to while it is read.
 	growing bool
 }
 

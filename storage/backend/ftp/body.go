@@ -29,15 +29,16 @@ type body struct {
 	conn   *conn
 	path   string
 	info   fileserver.File
-	// undescribed is the server's reply if it reported the file as unavailable when asked for size
-	// and time.
+	// undescribed is set if the server replied that the file is unavailable when asked for its size
+	// and time. It holds that reply.
 	undescribed error
 	// data is nil if no content was requested. ended is set once data is closed.
 	data  *dataConn
 	ended bool
 	// from is the offset of the first byte, and at is the offset of the next byte.
 	from, at int64
-	// expected is the size of the file according to SIZE or else to the reply to RETR.
+	// expected is the size of the file, taken from the reply to SIZE or, failing that, from the
+	// reply to RETR.
 	expected int64
 }
 
@@ -69,8 +70,9 @@ func (b *body) begin(req backend.Request, restart bool) (*backend.Response, erro
 	if err != nil {
 		return nil, err
 	}
-	// If the file had a size earlier, it is gone. Otherwise the reply to RETR decides, because some
-	// servers refuse SIZE with 550 for files that they do send.
+	// If the server refuses to describe a file whose size was known earlier, the file is gone.
+	// Otherwise try RETR anyway, because some servers refuse SIZE with 550 for files that they do
+	// send.
 	if code := codeOf(refusal); info == fileserver.UnknownFile && (code == codeFileUnavailable || code == codeFileBusy) {
 		if code == codeFileUnavailable && req.Size >= 0 {
 			return nil, refusal
@@ -164,7 +166,7 @@ func (b *body) Stat() (fileserver.File, error) {
 	return now, nil
 }
 
-// within bounds the commands that follow, until the returned function is called.
+// within applies a timeout to the commands that are sent until the returned function is called.
 func (b *body) within(timeout time.Duration) (done func()) { return b.conn.withinTime(b.ctx, timeout) }
 
 // end closes the data connection, and returns an error unless the server confirms the transfer.

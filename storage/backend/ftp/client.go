@@ -76,7 +76,8 @@ func (c *Client) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return r, err
 }
 
-// openBody is Open, and also returns the stream behind the body, unless a gateway delivers it.
+// openBody is like Open, but also returns the stream from which the response body reads. There is
+// no such stream if the file comes through the Gateway.
 func (c *Client) openBody(ctx context.Context, req backend.Request) (*body, *backend.Response, error) {
 	u, err := c.parse(req.URL)
 	if err != nil {

@@ -39,11 +39,11 @@ type conn struct {
 	away bool
 	// lost is set when the connection is no longer usable.
 	lost bool
-	// idle closes the connection unless it is taken from the pool in time.
+	// idle is the timer that closes the connection if it stays in the pool for too long.
 	idle *time.Timer
 }
 
-// within bounds the commands that are sent until the returned function is called.
+// within applies ctx to the commands that are sent until the returned function is called.
 func (c *conn) within(ctx context.Context) (done func()) {
 	c.ctx = ctx
 	deadline, _ := ctx.Deadline()
@@ -128,8 +128,9 @@ func (c *conn) expect(class int, command, argument string) error {
 // run sends a command and fails unless the server executes it.
 func (c *conn) run(command, argument string) error { return c.expect(completed, command, argument) }
 
-// optional sends a command that a transfer does not require. The command is treated as not
-// implemented if it makes this server close connections.
+// optional sends a command that a transfer can do without. If the command is known to make this
+// server close the connection, optional does not send it and returns a "not implemented" reply as
+// the error.
 func (c *conn) optional(command, argument string) (*reply, error) {
 	if c.quirks.breaksOn(command) {
 		return nil, &reply{code: codeNotImplemented, lines: []string{command + " was not sent, because it ends the connection"}}
@@ -162,8 +163,9 @@ func (c *conn) inStep() bool {
 // timeArgument matches a name that MDTM would interpret as a time to set, followed by another name.
 var timeArgument = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{8}\S* `) })
 
-// stat requests the size and the modification time of a file. A negative reply leaves the value
-// unknown, and refusal is the most informative such reply. err is any other failure.
+// stat requests the size and the modification time of a file. If the server refuses one of the
+// requests, that value stays unknown, and refusal is the most informative of the negative replies.
+// Any other failure is returned in err.
 func (c *conn) stat(name string) (found fileserver.File, refusal, err error) {
 	found = fileserver.UnknownFile
 	r, err := c.optional("SIZE", name)

@@ -23,7 +23,7 @@ type dataConn struct {
 	accepted *reply
 }
 
-// restartError is the refusal of REST, or of the command that follows it.
+// restartError is the error returned when the server refuses REST or the command that follows REST.
 type restartError struct{ error }
 
 func (e restartError) Unwrap() error { return e.error }
@@ -49,7 +49,8 @@ func (c *conn) transfer(command, argument string, offset int64) (*dataConn, erro
 
 func (c *conn) start(data *dataConn, command, argument string, offset int64) (err error) {
 	if offset > 0 {
-		// A server that completes REST instead of waiting for the next command has accepted it too.
+		// A completion reply to REST is accepted too, although the server should reply that it is
+		// waiting for the next command.
 		if _, err := c.optional("REST", strconv.FormatInt(offset, 10)); err != nil {
 			return err
 		}
@@ -141,9 +142,9 @@ func (c *conn) finish(data *dataConn) (*reply, error) {
 	return r, err
 }
 
-// aborted returns the error for a transfer that the server has not confirmed. A permanent reply is
-// treated as permanent only if no content was transferred, because some servers send one when the
-// network fails.
+// aborted returns the error for a transfer that the server has not confirmed. Some servers send a
+// permanent failure reply when the network fails, so such a reply is treated as permanent only if
+// no content was transferred.
 func aborted(err error, begun bool) error {
 	r, ok := errors.AsType[*reply](err)
 	switch {

@@ -22,9 +22,10 @@ const (
 	explicitPort = "21"
 	// codeLoggedIn in a greeting means that no login is needed.
 	codeLoggedIn = 230
-	// codeInvalidLogin is a refused login, although its class is transient.
+	// codeInvalidLogin means that the login was refused, although the code is in the class of
+	// transient failures.
 	codeInvalidLogin = 430
-	// The login without credentials.
+	// The anonymous login is used when there are no credentials.
 	anonymousUser     = "anonymous"
 	anonymousPassword = "anonymous@"
 )
@@ -32,7 +33,7 @@ const (
 // account holds the settings that requests must have in common to share connections.
 type account struct {
 	scheme string
-	// host has no port, address has one.
+	// host is the server without a port, and address is the server with its port.
 	host, address  string
 	user, password string
 	network        remote.Network
@@ -101,7 +102,8 @@ func (c *conn) logIn(explicit bool) error {
 			return err
 		}
 	}
-	// A server that needs no login may still know the user.
+	// Even if the server needs no login, log in as a named user, because the server may have an
+	// account for that user.
 	if greeting.code != codeLoggedIn || c.account.user != anonymousUser {
 		if err := c.authenticate(); err != nil && (greeting.code != codeLoggedIn || !isPermanent(err)) {
 			return c.loginFailed(err)
@@ -126,7 +128,7 @@ func (c *conn) negotiateTLS() error {
 func (c *conn) authenticate() error {
 	r, err := c.ask("USER", c.account.user)
 	if err == nil && r.class() == intermediate && r.code != codeNeedAccount {
-		// An empty password is sent with its space, which some servers require.
+		// Some servers require the space after PASS even if the password is empty.
 		if c.account.password == "" {
 			r, err = c.ask("PASS ", "")
 		} else {
@@ -165,8 +167,9 @@ func (c *conn) configure() error {
 	return c.setupFailed(err, "the server refuses to encrypt data connections")
 }
 
-// setupFailed returns the error for a reply that ends a new connection. The argument permanent
-// describes a permanent refusal. Other errors are returned unchanged.
+// setupFailed converts a negative reply that was received while setting up a connection. If the
+// refusal is permanent, the error message starts with the text in permanent. An error that is not a
+// reply is returned unchanged.
 func (c *conn) setupFailed(err error, permanent string) error {
 	r, ok := errors.AsType[*reply](err)
 	if !ok {

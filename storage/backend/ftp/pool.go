@@ -11,8 +11,8 @@ import (
 // maxIdle is how many connections are kept for an account.
 const maxIdle = 16
 
-// command runs idempotent commands on an idle or a new connection. If they succeed, the caller must
-// return the connection to the pool.
+// command calls run with an idle or a new connection. The commands that run sends must be
+// idempotent. On success, the caller must return the connection to the pool.
 func (c *Client) command(ctx context.Context, to account, run func(*conn) error) (*conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(to.network.FirstByteTimeout, openTimeout))
 	defer cancel()

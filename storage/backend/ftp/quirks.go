@@ -20,8 +20,8 @@ type quirks struct {
 	since time.Time
 
 	mu sync.Mutex
-	// breaks counts how often a command has ended the connection; it is -1 once the command has had a
-	// reply.
+	// breaks counts, for each command, how often the server closed the connection instead of
+	// replying. The count is -1 once the server has replied to the command.
 	breaks map[string]int
 	// pasvFirst is set if PASV has worked after EPSV failed.
 	pasvFirst bool

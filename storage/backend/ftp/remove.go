@@ -61,7 +61,7 @@ func (c *Client) lacks(ctx context.Context, at backend.Location, name string) bo
 		if err == nil || backend.AsError(err).Code != errcode.SourceMissing {
 			return false
 		}
-		// The folder is missing or protected too.
+		// The folder is missing or protected too, so look for the folder in its parent.
 		at.URL = strings.TrimSuffix(at.URL, "/")
 		u, err := c.parse(at.URL)
 		return err == nil && strings.Trim(u.Path, "/") != "" && c.lacks(ctx, at, path.Base(u.Path))

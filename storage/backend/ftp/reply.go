@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// The reply codes that mean more than their class (RFC 959, section 4.2).
+// These reply codes have a specific meaning beyond that of their class (RFC 959, section 4.2).
 const (
 	codeOK                = 200
 	codeNeedAccount       = 332
@@ -48,10 +48,10 @@ const (
 	maxQuote = 200
 )
 
-// reply is a reply of a server. As an error it is a reply that the command did not expect.
+// reply is a reply from a server. It is also used as the error for an unexpected reply.
 type reply struct {
 	code int
-	// lines have no codes.
+	// lines holds the text of the reply's lines, without the reply codes.
 	lines []string
 }
 

@@ -59,7 +59,8 @@ func (c *Client) Send(ctx context.Context, d *upload.Upload, from int64, p uploa
 	switch {
 	case !f.Unknown, f.Err.Code == errcode.UploadIncomplete:
 	case f.Err.Code == errcode.SourceChanged:
-		// The upload fails here, and it owns the file. The first error is the one to report.
+		// The upload has failed and the file is its own, so delete the file. Ignore a failure to do
+		// so, and report the original error.
 		_ = t.with(ctx, func(a *attempt) error { return a.run("DELE", t.path) })
 	default:
 		f.Err.Message += "; the server may have a part of the file under its name"
@@ -106,8 +107,9 @@ func (w *writer) send(ctx context.Context) error {
 	return w.with(ctx, w.publish)
 }
 
-// afterLateRefusal handles servers that accept every STOR and open the file only afterwards, as
-// "rclone serve ftp" does. If nothing was written, a folder is missing or the server cannot resume.
+// afterLateRefusal handles a refusal that arrives after STOR was accepted. Some servers, such as
+// "rclone serve ftp", accept every STOR and open the file only afterwards. If nothing was written,
+// the cause is a missing folder or a server that cannot resume.
 func (w *writer) afterLateRefusal(ctx context.Context, refusal error) error {
 	err := w.with(ctx, func(a *attempt) error {
 		there, err := a.lookup(w.partial)
@@ -196,8 +198,8 @@ func (w *writer) store(a *attempt, content io.Reader) error {
 	return err
 }
 
-// feed writes the content to a data connection. broken is the error from that connection, and err
-// is the error from reading the content.
+// feed writes the content to a data connection. It returns a failure of that connection in broken,
+// and a failure to read the content in err.
 func (w *writer) feed(a *attempt, data *dataConn, content io.Reader) (broken, err error) {
 	size := w.upload.Size
 	w.sent.Store(w.from)
@@ -281,7 +283,8 @@ func (w *writer) reportSize(a *attempt) error {
 	if err != nil {
 		return err
 	}
-	// Whole blocks have checksums already. The last block is confirmed by the end of the transfer.
+	// Report only whole blocks, because their checksums are already known. The last block is
+	// confirmed when the transfer ends.
 	if stored := min(r.size(), w.sent.Load(), w.upload.Size-1) - w.from; stored >= blockSize {
 		a.timer.Stop()
 		w.progress.Confirmed(w.from+stored/blockSize*blockSize, time.Time{})

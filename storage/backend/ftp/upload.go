@@ -36,7 +36,8 @@ type target struct {
 	upload  *upload.Upload
 	url     *url.URL
 	account account
-	// path is the destination. partial is the file that is written: the temporary file, or path.
+	// path is the destination. partial is the file that is being written: the temporary file, or
+	// path itself for an in-place upload.
 	path, partial string
 }
 
@@ -146,17 +147,17 @@ func ownError(err error) error {
 	return nil
 }
 
-// attempt is an upload with a connection to its server.
+// attempt is one attempt at an upload, together with the connection that it uses.
 type attempt struct {
 	*target
 	*conn
 	scope context.Context
-	// timer ends scope when the server makes no progress.
+	// timer cancels the context scope when the server makes no progress.
 	timer *time.Timer
 }
 
-// with calls do with a connection. The function do may use the connection for as long as it keeps
-// extending the timer.
+// with gets a connection and calls do with it. The attempt is canceled when its timer expires, so
+// do must keep extending the timer for as long as it needs the connection.
 func (t *target) with(parent context.Context, do func(*attempt) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
@@ -331,8 +332,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	case err == nil && there.size >= 0:
 		read, err = a.readBack(a.path, 0, there.size)
 	}
-	// A file that is still there has not been picked up from the server, unless it is complete and
-	// unreadable.
+	// remains reports whether the file is known to be still on the server, so that no consumer has
+	// picked it up. That is not known for a file that has the full size but cannot be read.
 	remains := read == differs || there.exists && 0 <= there.size && there.size < d.Size
 	switch {
 	case err != nil:

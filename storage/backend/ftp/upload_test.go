@@ -31,7 +31,8 @@ func (s *site) sending(base, name string) *upload.Upload {
 
 func (s *site) file(name string) string { return filepath.Join(filepath.Dir(s.path), name) }
 
-// begin opens the session of an upload, and leaves its file as an interrupted attempt does.
+// begin opens the session of an upload. If stored is not nil, it writes stored to the upload's
+// file, as if an attempt had been interrupted.
 func (s *site) begin(t *testing.T, u *upload.Upload, stored []byte) {
 	t.Helper()
 	opened, f := s.client.OpenSession(t.Context(), u)

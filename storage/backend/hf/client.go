@@ -168,8 +168,8 @@ func revisionOf(p locator.RepoPath) string {
 
 func escape(path string) string { return locator.BelowURL("", path) }
 
-// request returns a request for a path of the hub. A login of the location takes precedence over
-// the configured token. Package web sends neither to a different origin.
+// request returns a request for a path on the hub. The location's own login takes precedence over
+// the configured token. Package web does not send either credential to a different origin.
 func (c *Client) request(at backend.Location, path string) (backend.Request, *errcode.Error) {
 	endpoint, e := c.config.endpoint()
 	if e != nil {
@@ -178,7 +178,8 @@ func (c *Client) request(at backend.Location, path string) (backend.Request, *er
 	at.URL = endpoint + path
 	if c.config.Token != "" && !slices.ContainsFunc(at.Headers, remote.Header.IsAuthorization) {
 		if c.config.Shared {
-			// With a proxy, a CA or a Host header of their own, callers could read the token.
+			// Drop the caller's headers and network settings. A caller could otherwise capture the
+			// token by setting a proxy, a CA or a Host header.
 			at.Headers, at.Network = nil, remote.Network{FirstByteTimeout: at.Network.FirstByteTimeout}
 		}
 		at.Headers = append(slices.Clip(at.Headers), remote.Header{Name: "Authorization", Value: "Bearer " + c.config.Token})

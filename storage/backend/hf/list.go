@@ -24,8 +24,8 @@ const (
 	// attempts is how many times a page is requested if the errors are transient.
 	attempts   = 3
 	retryDelay = 200 * time.Millisecond
-	// maxWait is the window of the hub's rate limits. A listing waits that long, because a listing
-	// that starts over would reach the limit again.
+	// maxWait is the longest that a listing waits before a retry. It equals the window of the hub's
+	// rate limits, because a listing that gave up and started over would reach the limit again.
 	maxWait = 5 * time.Minute
 )
 
@@ -98,7 +98,7 @@ type treeEntry struct {
 	} `json:"lfs"`
 }
 
-// info describes an entry of the folder with a prefix.
+// info converts the entry to a backend.Info. prefix is the path of the listed folder.
 func (t *treeEntry) info(prefix string) (backend.Info, *errcode.Error) {
 	name, below := strings.CutPrefix(t.Path, prefix)
 	switch {
@@ -229,7 +229,7 @@ func (c *Client) callOnce(ctx context.Context, req backend.Request, p locator.Re
 		return nil, backend.AsError(err)
 	}
 	if !strings.HasPrefix(r.Shown.ActualURL, locator.OriginOf(req.URL)+"/") {
-		// The link to the next page would be lost.
+		// Reject a redirect to a different origin, because the link to the next page would be lost.
 		return nil, notHub("the API redirects to " + locator.OriginOf(r.Shown.ActualURL))
 	}
 	if json.Unmarshal(body, result) != nil {

@@ -73,7 +73,8 @@ func (b Backend) Open(ctx context.Context, req backend.Request) (*backend.Respon
 	return r, nil
 }
 
-// open tells the store where the range ends, if the store can use that.
+// open opens the requested range of an object. It passes the end of the range to the store if the
+// store is a storage.RangeOpener.
 func (b Backend) open(ctx context.Context, req backend.Request) (io.ReadCloser, storage.ObjectInfo, error) {
 	if req.Length == 0 {
 		info, err := b.Store.Stat(ctx, locator.NameInStore(req.URL))
@@ -112,7 +113,8 @@ func responseFor(req backend.Request, info storage.ObjectInfo) *backend.Response
 		headers = slices.Insert(headers, 0, remote.Header{Name: "Etag", Value: v.ETag})
 	}
 	r := &backend.Response{
-		// The released API reports status 200 and these headers after reading a file or object.
+		// Although no HTTP server is involved, the released API reports status 200 and these
+		// headers for a file or object.
 		Shown:     remote.Response{ActualURL: req.URL, StatusCode: http.StatusOK, Headers: headers},
 		Validator: v, Size: info.Size, Offset: req.Offset, Length: info.Size - req.Offset, Ranges: true, Exact: true,
 		ModTime: info.ModTime, ContentType: contentType(req, info),
@@ -123,7 +125,8 @@ func responseFor(req backend.Request, info storage.ObjectInfo) *backend.Response
 	return r
 }
 
-// contentType returns the media type from the user, from the store, or for the file name.
+// contentType returns the media type that the user has set, or else the type that the store
+// reports, or else the type that the file name suggests.
 func contentType(req backend.Request, info storage.ObjectInfo) string {
 	for _, h := range req.Headers {
 		if strings.EqualFold(h.Name, "Content-Type") {
@@ -141,7 +144,7 @@ type body struct {
 	io.ReadCloser
 	info storage.ObjectInfo
 	left int64
-	// growing accepts a file that is appended to.
+	// growing allows the file to be appended to while it is read.
 	growing bool
 }
 

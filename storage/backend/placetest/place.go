@@ -64,8 +64,8 @@ func Destinations(t *testing.T, folder string, fake *s3test.Fake) []Place {
 	return append(fileServers(t, folder, "dest"), bucket, web)
 }
 
-// fileServers starts the places that have real folders. The argument end is the prefix of their
-// flag names.
+// fileServers starts the places that are backed by real folders. The names of their command-line
+// flags begin with the argument end.
 func fileServers(t *testing.T, folder, end string) []Place {
 	t.Helper()
 	local, secure, plain, dav := inFolder(t, "file", folder), inFolder(t, "sftp", t.TempDir()), inFolder(t, "ftp", t.TempDir()), inFolder(t, "webdav", t.TempDir())

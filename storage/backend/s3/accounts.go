@@ -19,9 +19,9 @@ type Config struct {
 	Store *s3.Objects
 	// Remotes has the access keys of remotes.
 	Remotes backend.Remotes
-	// Personal means that the credentials and profiles of Store belong to the user who names an
-	// endpoint. Otherwise they are never used at a user-named endpoint, and Dial opens the
-	// connections to that endpoint.
+	// Personal means that the credentials and profiles of Store belong to the same user who
+	// specifies an endpoint. If it is false, they are never used with a user-specified endpoint,
+	// and connections to such an endpoint are opened with Dial.
 	Personal bool
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
 	// NoIdentity means that the credentials of Store are never used.
@@ -44,7 +44,7 @@ func Driver(cfg Config) backend.Driver {
 	}
 }
 
-// maxAccounts bounds the stores that a driver keeps for their connections.
+// maxAccounts limits how many stores a driver keeps in order to reuse their connections.
 const maxAccounts = 256
 
 type driver struct {

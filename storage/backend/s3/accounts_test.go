@@ -9,8 +9,9 @@ import (
 	"godwit/storage/s3"
 )
 
-// A new transfer records the site of the store without an account, and then uses that site with the
-// key of its remote.
+// TestSiteDoesNotDependOnTheIdentity checks that a store's site, which identifies its server, is
+// the same with any credentials. A new transfer records the site without using an account, and
+// later accesses that site with the key of its remote.
 func TestSiteDoesNotDependOnTheIdentity(t *testing.T) {
 	store, err := s3.OpenObjects(s3.Config{
 		Pool: storage.NewBufferPool(1 << 20), Keys: s3.Keys{ID: "node", Secret: "secret"},

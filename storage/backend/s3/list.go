@@ -65,8 +65,9 @@ func (b *Backend) entry(key s3.Key, q s3.KeyQuery) backend.Info {
 	if folder, _, nested := strings.Cut(path, "/"); nested && q.Delimiter != "" {
 		return backend.Info{Path: folder + "/", Dir: true, Size: content.UnknownSize}
 	}
-	// A prefix in a listing without delimiter, or an object with content whose key ends in a slash,
-	// is reported as an unsafe name.
+	// Two kinds of entries keep their final slash but are not marked as folders, so that they are
+	// reported as unsafe names: a prefix in a listing without a delimiter, and a non-empty object
+	// whose key ends in a slash.
 	return backend.Info{
 		Path: path, Dir: strings.HasSuffix(path, "/") && key.Size <= 0 && !key.Prefix,
 		Size: key.Size, ModTime: key.ModTime.Truncate(b.Precision), Precision: b.Precision, ETag: key.ETag,

@@ -13,7 +13,8 @@ import (
 	"godwit/storage/backend/backendtest"
 )
 
-// page returns a response with keys below root/, and more elements.
+// page returns a listing response that contains the given keys below root/, and the extra XML
+// elements in more.
 func page(more string, keys ...string) string {
 	for _, key := range keys {
 		more += "<Contents><Key>root/" + key + "</Key><Size>0</Size></Contents>"

@@ -92,7 +92,7 @@ func TestSuite(t *testing.T) {
 	})
 }
 
-// A request without an end would have to be aborted, which costs the connection.
+// An open-ended range request would have to be aborted, which closes the connection.
 func TestReadsNameTheEndOfTheirRange(t *testing.T) {
 	server := s3test.NewFake(t)
 	p := placeAt(t, server.Endpoint)

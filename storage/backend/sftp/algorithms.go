@@ -17,12 +17,13 @@ type algorithmKind struct {
 	// name is the library's name for the kind, and keyword is the ssh_config directive that sets
 	// it.
 	name, keyword string
-	// defaults are offered in this order. Old algorithms are offered on request.
+	// defaults lists the algorithms that are offered by default, in order. old lists the algorithms
+	// that are offered only if the settings ask for them.
 	defaults, old []string
 }
 
-// The first host key algorithm is the one whose fingerprint OpenSSH shows. The last key exchange
-// and the last MAC are a last resort that curl offers too.
+// The preferred host key algorithm is the one whose fingerprint OpenSSH shows. The last key
+// exchange algorithm and the last MAC are offered only as a last resort, as they are by curl.
 var (
 	hostKeyKind = algorithmKind{"host key", "HostKeyAlgorithms", union([]string{
 		ssh.CertAlgoED25519v01, ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512,
@@ -108,7 +109,8 @@ func explainAlgorithms(err error) error {
 		name, advice, listAlgorithms(failed.RequestedAlgorithms), listAlgorithms(failed.SupportedAlgorithms))
 }
 
-// listAlgorithms omits the names that announce protocol extensions.
+// listAlgorithms formats a list of algorithms, omitting the names that only announce protocol
+// extensions.
 func listAlgorithms(names []string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return strings.HasPrefix(name, "ext-info-") || strings.HasPrefix(name, "kex-strict-") || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })

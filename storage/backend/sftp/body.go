@@ -62,7 +62,8 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// advance takes the next block, and returns the error that follows its bytes.
+// advance moves on to the next block, and returns the error to report once the block's bytes have
+// been delivered.
 func (b *body) advance() error {
 	b.release()
 	for len(b.pending) < b.session.depth() && (b.next < b.horizon || b.next == b.horizon && b.toEnd) {
@@ -115,7 +116,8 @@ func (b *body) confirmEarlyEnd() error {
 	return refused(fileserver.ConnectionLost(err), "")
 }
 
-// request requests the next block. Servers in front of object stores need the requests in order.
+// request sends the request for the next block. Servers that are backed by an object store need the
+// requests to arrive in order.
 func (b *body) request() {
 	from, size := b.next, int64(b.session.block)
 	if from < b.horizon {

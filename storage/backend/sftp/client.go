@@ -34,13 +34,14 @@ const openTimeout = time.Minute
 
 // Config describes a Client.
 type Config struct {
-	// Endpoint has policy, proxies and time-outs.
+	// Endpoint holds the egress policy, the proxies and the timeouts.
 	Endpoint network.Config
 	// KnownHosts lists files in OpenSSH format, which are read again for each connection. Missing
 	// files are ignored.
 	KnownHosts []string
 	// User is the login name for URLs without a user. Keys lists private key files, and Agent is
-	// the socket of an agent; both apply to requests without a key. All may be empty.
+	// the socket of an SSH agent. Keys and Agent are used for requests that have no key of their
+	// own. All three fields may be empty.
 	User  string
 	Keys  []string
 	Agent string
@@ -56,16 +57,17 @@ type Client struct {
 	transport *network.Transport
 
 	mu sync.Mutex // guards what follows
-	// idle holds the idle sessions, and links holds all connections. turns, keyed by address, has
-	// the semaphores that are held while a connection is opened.
+	// idle holds the idle sessions, and links holds all connections. turns holds one semaphore for
+	// each address, which limits how many connections are being opened at a time.
 	idle  map[account][]*session
 	links map[account][]*link
 	turns map[string]chan struct{}
-	// inOrder are the accounts whose uploads have failed with several streams.
+	// inOrder holds the accounts for which an upload with several streams has failed. Later uploads
+	// to them use one stream.
 	inOrder map[account]bool
 	// pinnedTypes are the types of the host keys that have matched a fingerprint.
 	pinnedTypes map[string]string
-	// retained are the open files that wait for their next range.
+	// retained holds the files that are kept open because further ranges may be requested.
 	retained map[download][]*handle
 }
 
@@ -130,7 +132,8 @@ func (c *Client) inSession(ctx context.Context, to account, request func(*sessio
 	}
 }
 
-// head describes a file without opening it: a mailbox lets a file be opened only once.
+// head describes a file without opening it, because some servers (mailboxes) let a file be opened
+// only once.
 func (c *Client) head(ctx context.Context, req backend.Request, file download) (*backend.Response, error) {
 	var attributes fs.FileInfo
 	s, err := c.inSession(ctx, file.account, func(s *session) (err error) {
@@ -163,7 +166,8 @@ func (c *Client) head(ctx context.Context, req backend.Request, file download) (
 	return r, nil
 }
 
-// get opens a range of a file. The context soon applies to opening, and ctx to reading.
+// get opens a range of a file. The argument soon is the context for opening the file, and ctx is
+// the context for reading it.
 func (c *Client) get(ctx, soon context.Context, req backend.Request, file download, host string) (*backend.Response, error) {
 	h, info, err := c.openFile(soon, file)
 	if err != nil {

@@ -61,7 +61,8 @@ type connection struct {
 	network remote.Network
 	// noPassword logs in with keys.
 	noPassword bool
-	// code is the code of the expected error. The error's message must contain the field says.
+	// code is the code of the expected error, and says is text that the error's message must
+	// contain.
 	code errcode.Code
 	says []string
 }

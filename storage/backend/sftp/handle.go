@@ -20,7 +20,8 @@ type handle struct {
 	path    string
 }
 
-// download identifies the requests for one file that end with the same context.
+// download is the key under which open files are retained. Requests have the same key if they are
+// for the same file and their contexts have the same Done channel.
 type download struct {
 	account account
 	path    string

@@ -46,7 +46,8 @@ func (c *Client) newVerifier(h hop, algorithms []string) (v *verifier, err error
 		preferred = []string{keyType}
 	}
 	c.mu.Unlock()
-	// A server may have unknown keys too, and presents the key for the first algorithm offered.
+	// Offer the algorithms of the known keys first. A server presents its key for the first
+	// algorithm offered, and may also have keys that are not known here.
 	var certificates, first, others []string
 	for _, algorithm := range algorithms {
 		switch {
@@ -120,8 +121,8 @@ func (c *Client) rememberPinnedType(server, keyType string) {
 }
 
 // explain reports whether a failed handshake should be retried, and otherwise returns its error. A
-// fingerprint does not reveal the type of its key, so each type is requested from the server in
-// turn.
+// fingerprint does not reveal the type of its key, so the handshake is retried with each key type
+// in turn.
 func (v *verifier) explain(err error) (again bool, _ error) {
 	_, exhausted := errors.AsType[*ssh.AlgorithmNegotiationError](err)
 	if errors.Is(err, errNotPinned) {

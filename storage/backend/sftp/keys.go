@@ -41,7 +41,8 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 			return nil, errcode.Errorf(errcode.Network, "the private key is in no form that SSH knows; PuTTYgen exports a .ppk key for OpenSSH")
 		}
 	}
-	// The key of a request replaces all others, unless the configuration names some too.
+	// If the request has its own key, no other key is offered, unless the SSH configuration also
+	// names identity files.
 	exclusive := len(named) > 0 && !h.jump && len(h.IdentityFiles) == 0
 	configured := r.read(slices.Concat(h.IdentityFiles, h.CertificateFiles), c.config.Keys)
 	if h.jump {
@@ -76,7 +77,8 @@ func (c *Client) findKeys(ctx context.Context, h hop) (*keyring, error) {
 	return r, nil
 }
 
-// read returns the keys in files and beside them. The optional files may be missing.
+// read returns the keys in files, together with the public keys and certificates that are stored
+// next to those files. A file that is also listed in optional may be missing.
 func (r *keyring) read(files, optional []string) (keys []namedKey) {
 	for _, name := range files {
 		text, err := sshkey.Read(name)

@@ -17,8 +17,8 @@ import (
 type knownHosts struct {
 	files []string
 	check ssh.HostKeyCallback
-	// addresses name the server in the files. As in ssh, lines without a port also apply to a
-	// server on a different port if there is no key for that port.
+	// addresses lists the names under which the server is looked up in the files. As in ssh, a line
+	// without a port also applies to a server on a different port if there is no key for that port.
 	addresses []string
 	// keys holds the keys of the first address, and types holds the key types of all addresses.
 	keys  []knownhosts.KnownKey
@@ -93,8 +93,9 @@ func (k *knownHosts) verify(key ssh.PublicKey) error {
 	return k.refusal(plain, certified, invalid)
 }
 
-// refusal returns the error for a rejected key, with advice for the user. invalid is the defect of
-// a certificate from a known CA, or nil.
+// refusal returns the error for a rejected key, with advice for the user. If the server presented a
+// certificate from a known CA, invalid is the reason why the certificate was rejected; otherwise
+// invalid is nil.
 func (k *knownHosts) refusal(key ssh.PublicKey, certified bool, invalid error) error {
 	fingerprint, problem := ssh.FingerprintSHA256(key), "the server's host key is not known"
 	switch {
@@ -124,5 +125,5 @@ func (noKey) Type() string                        { return "none" }
 func (noKey) Marshal() []byte                     { return nil }
 func (noKey) Verify([]byte, *ssh.Signature) error { return errors.New("no key") }
 
-// nowhere is an address that no line names.
+// nowhere is an address that matches no known_hosts line.
 var nowhere = &net.TCPAddr{IP: net.IPv4zero}

@@ -245,7 +245,7 @@ func (c *Client) Remove(ctx context.Context, at backend.Location) error {
 	defer cancel()
 	var isDir bool
 	s, err := c.inSession(ctx, c.accountFor(at.Request(), u), func(s *session) error {
-		// The library's Remove also removes an empty folder.
+		// Check the type first, because the library's Remove would also remove an empty folder.
 		info, err := s.sftp.Lstat(pathOf(u))
 		if isRefusal(err) && !errors.Is(err, fs.ErrNotExist) {
 			info, err = listed(s, pathOf(u))

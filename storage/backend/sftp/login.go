@@ -71,7 +71,9 @@ func (l *login) answer(_, _ string, questions []string, _ []bool) (answers []str
 	return answers, nil
 }
 
-// The library has no types for these errors. A server that is busy or stopping disconnects too.
+// disconnects returns patterns that match the text of a disconnect error, because the library has
+// no type for it. The first pattern matches any disconnect. The second matches temporary causes,
+// such as a server that is busy or stopping.
 var disconnects = sync.OnceValues(func() (disconnect, temporary *regexp.Regexp) {
 	return regexp.MustCompile(`ssh: disconnect, reason \d+: (.*)`),
 		regexp.MustCompile(`(?i)reason 12:|connections|sessions|clients|users|maximum number|time.?out|timed out|try again|later|busy|shut`)

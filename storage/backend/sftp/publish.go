@@ -41,7 +41,8 @@ func (w *writer) finish() error {
 	return w.setAttributes(closed.info, nil)
 }
 
-// close syncs and closes the file. It returns the attributes that the open file had, or nil.
+// close syncs and closes the file. It returns the attributes that the file had while it was still
+// open, or nil if they are unknown.
 func (w *writer) close() (open fs.FileInfo, err error) {
 	if w.file == nil {
 		return nil, nil
@@ -67,13 +68,15 @@ func (w *writer) damaged(cause string) error {
 	return upload.StartOver("%s", cause)
 }
 
-// plausible reports whether attributes agree with the content. A missing size reads as 0.
+// plausible reports whether the attributes in info are consistent with the uploaded content. The
+// library reports a missing size as 0.
 func (w *writer) plausible(info fs.FileInfo) bool {
 	return info == nil || info.Size() == 0 || info.Size() == w.upload.Size
 }
 
-// check compares the closed file with the content. Servers in front of object stores know the size
-// only after the close, so the size of the open file is used only if no other size is available.
+// check compares the closed file with the content. Servers that are backed by an object store know
+// the size only after the file is closed, so the size of the open file is used only if no other
+// size is available.
 func (w *writer) check(open fs.FileInfo, closed entry) error {
 	size, info := w.upload.Size, closed.info
 	if info == nil {
@@ -113,8 +116,8 @@ func (w *writer) check(open fs.FileInfo, closed entry) error {
 // publish gives the closed temporary file its attributes and its final name.
 func (w *writer) publish(closed entry) error {
 	if closed.missing && (!w.session.openSSH && !w.upload.Replace || w.syncFailed) {
-		// If the file is only hidden, the destination may be hidden too, and a rename would replace
-		// it.
+		// The server may merely be hiding the temporary file. In that case it may also be hiding an
+		// existing destination, which a rename would replace.
 		return upload.FileTaken()
 	}
 	there, err := w.destination(w.session, w.upload)
@@ -162,8 +165,9 @@ func (w *writer) setAttributes(own, replaced fs.FileInfo) error {
 	return nil
 }
 
-// mode returns the permissions of the source, minus the bits that the server withholds from a new
-// file. own holds the permissions of a new file, which never include execute bits.
+// mode returns the permissions of the source, minus the bits that the server withholds from new
+// files. The argument own is the permissions that the server gave the new file; these never include
+// execute bits.
 func (w *writer) mode(own fs.FileMode) fs.FileMode {
 	if w.upload.Mode == nil || w.upload.Mode() == 0 {
 		return own

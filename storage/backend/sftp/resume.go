@@ -48,7 +48,7 @@ type attempt struct {
 	upload  *upload.Upload
 	session *session
 	dog     *watchdog
-	// patience is how long the server may take for a read or a write.
+	// patience is how long the server may take to respond to a read or a write.
 	patience time.Duration
 }
 
@@ -77,7 +77,8 @@ func (a *attempt) findPartial() (upload.Found, error) {
 	case read.missing && there.unknown():
 		return a.findRenamed()
 	case read.ended, read.equal > 0 && a.session.syncs():
-		// A server that syncs has a file system, where the rest can be overwritten.
+		// A server that supports fsync has a real file system, so the bytes after the matching
+		// prefix can be overwritten.
 		return upload.Found{Offset: read.equal}, nil
 	case read.differs:
 		return upload.Found{}, upload.StartOver("the partial file on the server differs from the source at byte %d", read.equal)
@@ -119,8 +120,8 @@ func (a *attempt) findInPlace() (upload.Found, error) {
 	if err == nil && !there.missing {
 		read, err = a.readBack(a.path, 0, d.Size)
 	}
-	// A file that is still there has not been picked up from the server, unless it is complete and
-	// unreadable.
+	// remains reports whether the file is known to be still on the server, so that no consumer has
+	// picked it up. That is not known for a file that has the full size but cannot be read.
 	remains := read.ended || read.differs || there.info != nil && there.info.Size() < d.Size
 	switch {
 	case err != nil:
@@ -154,7 +155,8 @@ func (a *attempt) readBack(name string, from, to int64) (comparison, error) {
 		return comparison{equal: from, missing: errors.Is(err, fs.ErrNotExist)}, optional(err)
 	}
 	result, err := a.compare(file, from, to)
-	// The library reports some lost connections as the end of the file; then the close fails too.
+	// Check the result of Close too. The library reports some lost connections as the end of the
+	// file, but Close then fails.
 	a.dog.allow(a.patience)
 	return result, cmp.Or(optional(err), optional(file.Close()))
 }
@@ -171,7 +173,7 @@ func (a *attempt) compare(file *sftp.File, from, to int64) (comparison, error) {
 	for {
 		a.dog.allow(a.patience)
 		started := time.Now()
-		// One byte more than the range shows whether the file ends there.
+		// Read one byte past the range to find out whether the file ends there.
 		n, readErr := file.ReadAt(theirs[:min(int64(len(theirs)), to-result.equal+1)], result.equal)
 		quick := time.Since(started) < time.Second
 		a.dog.suspend()
@@ -190,7 +192,8 @@ func (a *attempt) compare(file *sftp.File, from, to int64) (comparison, error) {
 		case readErr != nil:
 			return result, readErr
 		case quick && len(theirs) < maxReadBack:
-			// Large reads are pipelined, but on a slow link they would look like a stall.
+			// Double the read size only after a quick response. Large reads are pipelined, but on a
+			// slow link they would look like a stall.
 			theirs = make([]byte, 2*len(theirs))
 		}
 	}

@@ -19,8 +19,8 @@ import (
 )
 
 // A checkpoint syncs the file and reports progress. Nothing is written during a checkpoint, so the
-// interval between checkpoints is checkpointShare times the duration of the last one, within these
-// limits.
+// interval between checkpoints is checkpointShare times the duration of the last one, but at least
+// minCheckpoint and at most maxCheckpoint.
 const (
 	minCheckpoint   = 2 * time.Second
 	maxCheckpoint   = 30 * time.Second
@@ -117,7 +117,7 @@ type writer struct {
 	more    chan *stream
 	turn    int
 	// widened is set once an additional stream has written to the file. closeFailed is set if the
-	// server refused to close such a stream's file.
+	// server refused to close the file handle of an additional stream.
 	widened, closeFailed atomic.Bool
 	// pending are the writes that are not acknowledged yet, in order.
 	pending []pendingWrite
@@ -177,7 +177,8 @@ func (w *writer) open() (err error) {
 		return upload.StartOver("the server has emptied the partial file")
 	}
 	if perm := w.created.Mode().Perm(); w.from == 0 && perm != 0 && !w.keepMode {
-		// The partial file is as private as the source.
+		// Restrict the permissions of the partial file to those of the source, but keep it
+		// writable.
 		return optional(w.session.sftp.Chmod(w.partial, w.mode(perm)|0o200))
 	}
 	return nil
@@ -283,8 +284,9 @@ func (w *writer) write(content io.Reader) error {
 	return err
 }
 
-// explainWrite returns the error for a refused write. A server that only writes new files from start
-// to end needs a new file; a server that is out of space keeps the partial file.
+// explainWrite returns the error for a refused write. If the server can only write new files
+// sequentially, the upload must start over with a new file. If the server is out of space, the
+// partial file is kept.
 func (w *writer) explainWrite(refusal error) error {
 	if w.widened.Load() {
 		w.client.keepInOrder(w.account)
@@ -299,7 +301,8 @@ func (w *writer) explainWrite(refusal error) error {
 	return cmp.Or(err, refusal)
 }
 
-// rewrite writes one byte of the content again, which takes no space but needs random access.
+// rewrite writes the byte at offset again, to test whether the server supports random access. Such
+// a write needs no additional space.
 func (w *writer) rewrite(ctx context.Context, file *sftp.File, offset int64) error {
 	source, err := w.upload.Reread(ctx, offset, 1)
 	if err != nil {
@@ -318,11 +321,11 @@ func (w *writer) rewrite(ctx context.Context, file *sftp.File, offset int64) err
 func (w *writer) fill(content io.Reader) error {
 	due := time.Now().Add(minCheckpoint)
 	for next := w.from; next < w.upload.Size; {
-		// An in-place upload continues as long as it can, because the server may process a partial
-		// file.
+		// An in-place upload ignores the request to end early, because the server may process a
+		// partial file.
 		ending := w.upload.Ending() && !w.inPlace()
-		// On a link that breaks often, an early sync keeps the read-back short and avoids repeating
-		// it.
+		// Sync early, because unsynced bytes must be read back when the upload resumes. On a link
+		// that breaks often, this keeps the read-back short and avoids repeating it.
 		early := w.syncs && (w.synced < w.from || w.synced == 0 && next >= window && w.upload.Size > 2*window)
 		if started := time.Now(); ending || early || started.After(due) {
 			if err := w.checkpoint(); err != nil {
@@ -350,8 +353,8 @@ func (w *writer) fill(content io.Reader) error {
 	return w.await(0)
 }
 
-// await waits until the number of pending writes is no greater than most, and handles the responses
-// that have arrived.
+// await handles the responses to pending writes as they arrive, until the number of pending writes
+// is no greater than the argument most.
 func (w *writer) await(most int) error {
 	for len(w.pending) > most || len(w.pending) > 0 && len(w.pending[0].done) > 0 {
 		p := w.pending[0]

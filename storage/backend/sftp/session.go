@@ -26,8 +26,8 @@ const (
 	maxLogins = 3
 	// maxIdle is how many sessions are kept for an account.
 	maxIdle = 16
-	// window is how many bytes may be in flight in a channel. Every server supports messages of
-	// smallBlock bytes; OpenSSH supports largeBlock, which is more efficient.
+	// window is how many bytes may be in flight in a channel. smallBlock is the message size that
+	// every server supports. largeBlock is a more efficient size that OpenSSH supports.
 	window     = 2 << 20
 	smallBlock = 32 << 10
 	largeBlock = 128 << 10
@@ -73,7 +73,8 @@ func (s *session) syncs() bool {
 	return can
 }
 
-// depth returns how many requests fill the window, plus a few that wait for space in it.
+// depth returns how many requests to keep pending: enough to fill the window, plus a few that wait
+// for space in it.
 func (s *session) depth() int { return window/s.block + 2 }
 
 // session returns an idle session, which may have ended in the meantime, or opens a new one.
@@ -81,8 +82,8 @@ func (c *Client) session(ctx context.Context, to account) (s *session, kept bool
 	if s, kept := c.reuse(ctx, to); s != nil {
 		return s, kept, nil
 	}
-	// Only a few connections are opened at a time, because a new connection also has capacity for
-	// callers that are waiting.
+	// Limit how many connections are opened at a time. A new connection has room for more than one
+	// session, so waiting callers may be able to use it instead of opening their own.
 	turn := c.turn(net.JoinHostPort(to.host, to.port))
 	select {
 	case turn <- struct{}{}:
@@ -222,7 +223,7 @@ func (c *Client) end(s *session) {
 	c.leave(s.link, false)
 }
 
-// give keeps a session for the next file.
+// give adds a session to the idle list, to be reused for the next file.
 func (c *Client) give(s *session) {
 	c.mu.Lock()
 	to := s.link.account

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// mostStreams is how many channels an upload uses by default. worthStream is how many bytes
-	// must remain for each channel.
+	// mostStreams is how many channels an upload uses by default. worthStream is the minimum number
+	// of unsent bytes per channel that justifies using another channel.
 	mostStreams = 4
 	worthStream = 8 << 20
 )
@@ -51,8 +51,9 @@ func (q *sequencer) Write(p []byte) (int, error) {
 	return q.WriteCloser.Write(p)
 }
 
-// start runs call in a new goroutine; call sends one request and must not panic. start returns when
-// no later request can overtake that request. Only one goroutine may begin requests in the session.
+// start runs call in a new goroutine. The function call must send one request and must not panic.
+// start returns as soon as no later request can overtake that request. Only one goroutine may begin
+// requests in the session.
 func (q *sequencer) start(call func() error) <-chan error {
 	select {
 	case <-q.begun:
@@ -94,8 +95,9 @@ func (c *Client) keepInOrder(to account) {
 // maxInOrder is the limit for the accounts that keepInOrder remembers.
 const maxInOrder = 1024
 
-// mayWiden reports whether several streams may write the file, and thus out of order. This requires
-// OpenSSH, a temporary file, and a reported size, which reveals a server that appends.
+// mayWiden reports whether the file may be written by several streams, and thus out of order. The
+// server must be OpenSSH, and the upload must use a temporary file. The server must also report the
+// file's size, which would reveal that it appends writes instead of honoring their offsets.
 func (w *writer) mayWiden() bool {
 	w.client.mu.Lock()
 	defer w.client.mu.Unlock()
@@ -130,7 +132,7 @@ func (w *writer) widen() (done func()) {
 	}
 }
 
-// mayHave reports whether there may be n streams now.
+// mayHave reports whether the upload is currently allowed to use n streams.
 func (w *writer) mayHave(n int) bool {
 	w.count(n)
 	if w.upload.AtATime(mostStreams) >= n {

@@ -30,7 +30,8 @@ func (c *Client) Probe(context.Context, *upload.Upload) (upload.Choice, *upload.
 type target struct {
 	host    string
 	account account
-	// path is the destination. partial is the file that is written: the temporary file, or path.
+	// path is the destination. partial is the file that is being written: the temporary file, or
+	// path itself for an in-place upload.
 	path, partial string
 }
 
@@ -155,7 +156,8 @@ func isRefusal(err error) bool {
 	return status || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
 }
 
-// optional returns the error of a request that the server may refuse, or nil for a refusal.
+// optional filters the error of a request that the server is allowed to refuse. It returns nil for
+// a refusal, and any other error unchanged.
 func optional(err error) error {
 	if isRefusal(err) {
 		return nil
@@ -218,7 +220,8 @@ func (t *target) destination(s *session, d *upload.Upload) (entry, error) {
 	case there.info != nil:
 		return there, errcode.Errorf(errcode.DestExists, "the server has a file of that name")
 	case !d.Outgoing.InPlace && !s.openSSH:
-		// The protocol forbids a rename to replace a file, but many servers do it.
+		// According to the protocol, a rename must not replace an existing file, but on many
+		// servers it does.
 		return there, errcode.Errorf(errcode.Status, "the server does not tell whether the file exists, and a rename could replace it; "+
 			"check the path, or use --inplace or --if-exists overwrite")
 	}

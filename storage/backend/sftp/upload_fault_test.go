@@ -75,8 +75,8 @@ func (b *inbox) want(code errcode.Code, content []byte) {
 	}
 }
 
-// interrupt makes an attempt whose connection breaks at the first matching request. With served,
-// the request is executed and only its response is lost.
+// interrupt makes an attempt whose connection breaks at the first matching request. If served is
+// set, the request is executed and only its response is lost.
 func (b *inbox) interrupt(served bool, match func(sftptest.Request) bool) {
 	b.t.Helper()
 	var cut atomic.Bool
@@ -290,7 +290,8 @@ func TestUploadWithRefusedRequests(t *testing.T) {
 	old := []byte("old")
 	for _, tc := range []struct {
 		refused string
-		// The results for a new file, an existing one, and one that may be replaced.
+		// These are the expected results if the destination is new, if it exists, and if it exists
+		// but may be replaced.
 		fresh, exists, replaced errcode.Code
 		inPlace                 bool
 	}{
@@ -326,7 +327,7 @@ func TestUploadWithRefusedRequests(t *testing.T) {
 	}
 }
 
-// The rename of this server never replaces, as the protocol demands.
+// This server follows the protocol: a rename never replaces an existing file.
 func TestUploadReplacesWithPlainRename(t *testing.T) {
 	for _, works := range []bool{true, false} {
 		b := newInbox(t, 10)
@@ -349,7 +350,8 @@ func TestUploadReplacesWithPlainRename(t *testing.T) {
 }
 
 func TestUploadThatIsNotStored(t *testing.T) {
-	// The server drops the last block. If it reports an error, the file has the right size.
+	// The server loses the last block. In the cases in which it reports an error, the file still
+	// has the right size.
 	for name, status := range map[string]map[string]sftptest.Status{
 		"short file":  {},
 		"close fails": {"close": sftptest.Failure},

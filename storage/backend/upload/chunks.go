@@ -10,8 +10,8 @@ const (
 	// DefaultChunk is how many bytes one request appends, unless the user or the server asks for a
 	// different size.
 	DefaultChunk = 32 << 20
-	// leastChunk is the smallest size to which chunks shrink for a server that accepts less per
-	// request than it announces. Proxies accept this size in their default configuration.
+	// leastChunk is the smallest size to which chunks shrink when a server rejects requests that
+	// are within its announced limit. Proxies accept this size in their default configuration.
 	leastChunk = 1 << 20
 )
 
@@ -28,7 +28,7 @@ type Added struct {
 // Chunks adds bytes to one resource, in order, by requests of bounded size.
 type Chunks struct {
 	// Total is the final size of the resource. Size is the maximum size of one request, and Least
-	// is the minimum size of every request but the last.
+	// is the minimum size of every request except the last.
 	Total, Size, Least int64
 	// Add sends one request with the n bytes that start at offset at.
 	Add func(at, n int64) (Added, *Failure)

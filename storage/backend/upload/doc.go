@@ -3,6 +3,8 @@
 //
 // A [Sender] sends each request once. A [Failure] reports whether the server may have executed the
 // request, and whether the server has forgotten the upload. Content and headers go only to the
-// origin of the upload and to URLs that the user named. A response is valid even if the connection
-// then breaks (package network), unless it accepts content that was not sent yet.
+// origin of the upload and to URLs that the user named.
+//
+// A response is valid even if the connection breaks after it (see package network). However, a
+// success response that arrives before all content was sent is not valid.
 package upload

@@ -16,8 +16,9 @@ import (
 )
 
 // An upload to a file server writes a temporary file beside the destination and renames that file
-// when it is complete. The URL of the temporary file is the session. An upload in place writes the
-// destination itself and has no session URL, so nothing ever discards the destination.
+// when it is complete. The URL of the temporary file serves as the session URL. An in-place upload
+// writes the destination directly. It has no session URL, so discarding the upload never removes
+// the destination.
 
 const (
 	// partSuffix is the suffix of a temporary file. oldSuffix, which is shorter, is the suffix of a
@@ -59,32 +60,35 @@ func StartOver(format string, args ...any) error {
 	return &errcode.Error{Code: errcode.SessionLost, Message: fmt.Sprintf(format, args...)}
 }
 
-// FileTaken returns the error for a temporary file that is gone after it was closed. Its code
-// prevents the content from being sent again.
+// FileTaken returns the error for a temporary file that disappeared from the server after it was
+// closed. The error's code prevents the content from being sent again.
 func FileTaken() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
 		"the server took the temporary file away as soon as it was closed; use --inplace to write under the final name")
 }
 
-// FileVanished returns the error for a complete file that has neither its temporary nor its final
-// name any more.
+// FileVanished returns the error for a complete file that can no longer be found under either its
+// temporary or its final name.
 func FileVanished() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
 		"the complete file was sent and is not on the server any more; the server may have processed it")
 }
 
-// Interrupted returns the error of an upload in place whose file may have been taken away.
+// Interrupted returns the error for an interrupted in-place upload whose file is gone or
+// unreadable, so that the server may have processed it already.
 func Interrupted() error {
 	return errcode.Errorf(errcode.MaybeDuplicate,
 		"the upload was interrupted and its file is gone or unreadable; the server may have processed the file or a part of it")
 }
 
-// Incomplete returns the error of an upload in place that leaves a file which may be wrong.
+// Incomplete returns the error for an in-place upload that may have left an incomplete or wrong
+// file at the destination.
 func Incomplete(cause string) error {
 	return errcode.Errorf(errcode.UploadIncomplete, "%s; the file may be incomplete: remove it, or upload again with --if-exists overwrite", cause)
 }
 
-// CommonPrefix reads up to len(want) bytes from r and returns how many equal the start of want.
+// CommonPrefix reads up to len(want) bytes from r, using buf as a buffer, and returns the length of
+// the prefix that matches want.
 func CommonPrefix(r io.Reader, want, buf []byte) (n int, err error) {
 	for n < len(want) {
 		got := buf[:min(len(buf), len(want)-n)]

@@ -15,7 +15,8 @@ import (
 
 // Sender sends the requests of uploads. It is safe for concurrent use.
 type Sender struct {
-	// OneLogin means that a refused password is treated as refused for all folders of a server.
+	// OneLogin means that a password that the server refuses for one folder is treated as refused
+	// for all its folders.
 	OneLogin bool
 
 	routes *network.Routes
@@ -38,10 +39,11 @@ type Message struct {
 	Size        int64
 	ContentType string
 	Expect      bool
-	// Named means that the user has named the URL, so its origin may differ from the upload's.
+	// Named means that the user has specified the request's URL, so its origin may differ from the
+	// upload's.
 	Named bool
-	// Fresh requests a new connection. The server may close an idle connection just as it is
-	// reused, and the outcome of the request is then unknown.
+	// Fresh requests a new connection. If an idle connection were reused, the server might close it
+	// at that moment, and the outcome of the request would be unknown.
 	Fresh bool
 	// Partial means that a 308 without a Location is not a redirect, but reports how much of the
 	// content the server has.
@@ -56,10 +58,10 @@ type Message struct {
 	Informed func(status int, header http.Header)
 }
 
-// Deliver sends one request of an upload and reads the whole response. It follows redirects that
-// keep the method and lead to the request's origin or to an origin that the user allows; content
-// and the user's headers never go anywhere else. A response that accepts content that was not sent
-// is a failure.
+// Deliver sends one request of an upload and reads the whole response. It follows a redirect only
+// if the redirect keeps the method and leads to the request's origin or to an origin that the user
+// allows. Content and the user's headers never go anywhere else. A success response that arrives
+// before all content was sent is a failure.
 func (c *Sender) Deliver(ctx context.Context, d *Upload, m Message) (*Reply, *Failure) {
 	home, first, e := m.endpoints(d)
 	if e != nil {
@@ -144,8 +146,8 @@ func (m *Message) endpoints(d *Upload) (home, target *url.URL, e *errcode.Error)
 	return home, target, nil
 }
 
-// SendError marks e as an error of sending, and sets a missing subject to the host of u, which may
-// be nil.
+// SendError marks e as an error that occurred while sending. If e has no subject, SendError sets
+// the subject to the host of u. The argument u may be nil.
 func SendError(e *errcode.Error, u *url.URL) *errcode.Error {
 	e.Op = "send"
 	if u != nil && e.Subject == "" {
@@ -193,14 +195,15 @@ func (c *Sender) once(ctx context.Context, d *Upload, m Message, home, target *u
 }
 
 // AnswerTime returns how long the server may take to begin its response after it has received the
-// whole request. The server may have to move large content into place, and a request that must not
-// be sent twice is lost if it times out.
+// whole request. The time allows for a server that has to move large content into place, and for
+// requests that cannot be retried after a timeout because they must not be sent twice.
 func (c *Sender) AnswerTime(d *Upload, method string) time.Duration {
 	return c.config.Patience(d.Network, method == http.MethodHead || method == http.MethodOptions)
 }
 
 // request builds the request and its body. It does not set GetBody, because net/http would then
-// retry some requests automatically; with an Idempotency-Key, even requests that were already sent.
+// retry some requests automatically. If they have an Idempotency-Key, it would even retry requests
+// that were already sent.
 func (m *Message) request(ctx context.Context, d *Upload, home, target *url.URL, agent string) (*http.Request, *sending, *errcode.Error) {
 	s := &sending{}
 	r, err := http.NewRequestWithContext(ctx, m.Method, target.String(), http.NoBody)

@@ -30,9 +30,9 @@ func elsewhere(u *url.URL) *errcode.Error {
 // Location header.
 //
 // A server behind a proxy often reports its internal address, with a different port or host and
-// without TLS. If the upload is found at the origin that the user named, and is still empty, it
-// continues there. The function offset returns how many bytes the upload at a URL has. It may be
-// nil if that query is not safe.
+// without TLS. Resource then looks for the upload at the origin that the user named, and uses that
+// URL if the upload exists there and is still empty. To check this it calls offset, which returns
+// how many bytes the upload at a URL has. offset may be nil if that query is not safe.
 func (d *Upload) Resource(from *url.URL, locations []string, offset func(url string) (int64, *Failure)) (string, *errcode.Error) {
 	if len(locations) != 1 || locations[0] == "" {
 		return "", errcode.Errorf(errcode.UploadProtocol, "the server does not say where the upload is")

@@ -14,8 +14,8 @@ import (
 // a time, in any order.
 type parts struct {
 	d *Upload
-	// own is the protocol's default number of concurrent parts. inFlight limits their total size in
-	// bytes.
+	// own is the protocol's default number of concurrent parts. inFlight limits the total size of
+	// the concurrent parts, in bytes.
 	own      int
 	inFlight int64
 	// send sends one part and records the server's identifier for it.

@@ -33,7 +33,7 @@ type Reply struct {
 	// size is the length of the whole body, or content.UnknownSize.
 	size int64
 	// Broken means that the response body is incomplete. sent means that some content was sent
-	// before the response arrived, and Left is the number of unsent bytes.
+	// before the response arrived. Left is the number of bytes that were not sent.
 	Broken, sent bool
 	Left         int64
 }
@@ -99,7 +99,7 @@ func (r *Reply) Refused() *Failure {
 	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusGatewayTimeout:
 		f.Unknown = true
 	default:
-		// Proxies have statuses of their own for a server that broke down.
+		// Proxies use nonstandard 5xx statuses to report that the server behind them has failed.
 		f.Unknown = r.Status >= 500 && http.StatusText(r.Status) == ""
 	}
 	return f
@@ -122,7 +122,7 @@ func (r *Reply) read(x *network.Exchange, stall time.Duration) {
 	}
 }
 
-// touching resets a timer at each read.
+// touching is a reader that resets a timer at each read.
 type touching struct {
 	io.Reader
 	timer *time.Timer

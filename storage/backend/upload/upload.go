@@ -28,9 +28,10 @@ type Upload struct {
 	Size int64
 	// SHA256 of the content in hex; "" when it is not known.
 	SHA256 string
-	// Replace allows an upload to a file server to replace an existing file. Mode, which may be
-	// nil, returns the permissions of the source, or 0 if the content has not been opened yet or
-	// has no permissions.
+	// Replace allows an upload to a file server to replace an existing file.
+	//
+	// Mode returns the permissions of the source, or 0 if the source has none or has not been
+	// opened yet. Mode may be nil.
 	Replace bool
 	Mode    func() fs.FileMode
 	// Outgoing holds the user's protocol options.
@@ -44,8 +45,8 @@ type Upload struct {
 	// Open returns length bytes of the content, starting at offset. If it returns an
 	// *errcode.Error, the upload call fails with that error.
 	Open func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
-	// OpenQuietly is Open for bytes that are not sent: they are neither counted nor limited. It may
-	// be nil; see [Upload.Reread].
+	// OpenQuietly is like Open, but for bytes that are read without being sent. These bytes are not
+	// counted and not rate-limited. OpenQuietly may be nil; see [Upload.Reread].
 	OpenQuietly func(ctx context.Context, offset, length int64) (io.ReadCloser, error)
 	// Finishing, if not nil, reports whether the upload must not begin another request with
 	// content. Send then fails with server.stopping.
@@ -85,8 +86,8 @@ func (d *Upload) AtATime(own int) int {
 type Progress struct {
 	// Confirmed reports that the server has the first offset bytes.
 	Confirmed func(offset int64, expires time.Time)
-	// Synced is Confirmed for bytes that the server has written to its disk. If it is nil, Confirmed
-	// is called instead.
+	// Synced is like Confirmed, but for bytes that the server has written to its disk. If Synced is
+	// nil, Confirmed is called instead.
 	Synced func(offset int64)
 	// PartSent reports that the server has received another part. The part's CRC64 is not set.
 	PartSent func(remote.SessionPart)

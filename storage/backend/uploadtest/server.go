@@ -18,8 +18,8 @@ type Options struct {
 	TLS, HTTP2 bool
 	// Addr is the listen address. The default is 127.0.0.1:0.
 	Addr string
-	// Dir is where content is kept, one file for each upload; in memory when
-	// empty.
+	// Dir is the folder in which content is kept, one file for each upload. If Dir is empty,
+	// content is kept in memory.
 	Dir string
 	// Extensions lists the tus extensions to offer; nil means all that the server implements.
 	Extensions []string
@@ -36,9 +36,10 @@ type Options struct {
 // Faults lists the faults that a test can inject into an upload server. The zero value is a server
 // without faults. Repeat counts may be [webtest.Always].
 type Faults struct {
-	// Status is returned, before the body is read, for requests with Method ("" for any but
-	// OPTIONS). It applies StatusTimes times, after the first StatusAfter requests. RetryAfter, if
-	// not empty, is sent verbatim.
+	// Status is an HTTP status that the server returns without reading the request body. It applies
+	// to requests whose method is Method; "" matches any method but OPTIONS. The first StatusAfter
+	// such requests pass, and the next StatusTimes requests get the status. RetryAfter, if not
+	// empty, is sent verbatim as Retry-After.
 	Status      int
 	StatusTimes int
 	StatusAfter int
@@ -50,8 +51,8 @@ type Faults struct {
 	// bytes. It applies CutTimes times.
 	CutAfter int64
 	CutTimes int
-	// LoseReplies is the number of LoseMethod requests that the server executes and then closes the
-	// connection instead of responding.
+	// LoseReplies is the number of requests with the method LoseMethod whose response is lost. The
+	// server executes such a request, and then closes the connection instead of responding.
 	LoseReplies int
 	LoseMethod  string
 	// Locked is the number of HEAD and PATCH requests that get status 423.
@@ -123,7 +124,8 @@ func start(opts Options, serve func(*Server) http.HandlerFunc) (*Server, error) 
 	s := &Server{opts: opts, faults: opts.Faults, uploads: map[string]*upload{}}
 	return s, s.Listen(&http.Server{
 		Handler: serve(s),
-		// net/http lingers on a connection whose request it has not read whole.
+		// Track the open connections, because net/http is slow to close a connection whose request
+		// it has not read completely.
 		ConnState: func(_ net.Conn, state http.ConnState) {
 			switch state {
 			case http.StateNew:

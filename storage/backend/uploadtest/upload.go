@@ -21,8 +21,8 @@ import (
 // pieceSize is how much is read of a request at a time, in bytes.
 const pieceSize = 32 << 10
 
-// upload is a created upload. Only the request that holds busy may use it; the server's mutex
-// guards gone and interrupt.
+// upload is an upload that was created on the server. Only the request that holds the mutex busy
+// may use it. The fields gone and interrupt are guarded by the server's mutex instead.
 type upload struct {
 	s    *Server
 	path string
@@ -188,7 +188,8 @@ func (u *upload) receive(r *http.Request, told func(offset int64)) error {
 	}
 }
 
-// cutBefore returns how many bytes, at most n, may be read before the cut. At the cut it closes the
+// cutBefore returns how many more bytes, at most n, may be read before the injected cut. The
+// argument came is the number of bytes read so far. When the cut is reached, cutBefore closes the
 // connection.
 func (u *upload) cutBefore(came, n int64) int64 {
 	u.s.mu.Lock()
@@ -207,8 +208,8 @@ func (u *upload) cutBefore(came, n int64) int64 {
 	panic(http.ErrAbortHandler)
 }
 
-// dropped discards the last of the bytes just received, if that fault is due. came is the number of
-// bytes received.
+// dropped applies the KeepLess fault, if it is due, by discarding the end of the bytes just
+// received. The argument came is the number of bytes received.
 func (u *upload) dropped(came int64) {
 	u.s.mu.Lock()
 	defer u.s.mu.Unlock()

@@ -10,12 +10,13 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// lookahead is how many keys must arrive in order before the first one is yielded: two pages of
-// S3, so that a server that sorts only within a page is noticed.
+// lookahead is how many keys must arrive in order before the first key is yielded. It covers two
+// pages of an S3 listing, in order to detect a server that sorts only within each page.
 const lookahead = 2000
 
-// Keys yields the entries of a place whose server lists all paths itself, usually in byte order.
-// The server may omit the paths up to the argument after. The path of a folder ends in a slash.
+// Keys yields the entries of a place whose server returns a flat list of all paths, usually in byte
+// order. The server may omit the paths up to the argument after. The path of a folder ends in a
+// slash.
 type Keys func(ctx context.Context, after string) iter.Seq2[backend.Info, error]
 
 // errUnsorted means that keys were found out of order before any key was yielded.
@@ -96,7 +97,8 @@ func (k Keys) stream(ctx context.Context, after string, emit func(backend.Info) 
 	return nil
 }
 
-// sort reads all keys, because a server that does not sort cannot be trusted to skip any.
+// sort reads all keys from the start and emits them in order. A server that does not sort cannot be
+// trusted to skip the right keys.
 func (k Keys) sort(ctx context.Context, emit func(backend.Info) bool) error {
 	all := &sorter{limit: sortMemory}
 	defer all.close()

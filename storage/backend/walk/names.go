@@ -35,8 +35,8 @@ func hidden(entry backend.Info, opts backend.ListOptions) bool {
 	return !entry.Dir && temporary(path.Base(entry.Path)) || opts.Skip != nil && opts.Skip(entry.Path)
 }
 
-// temporary reports whether a name belongs to a file that godwit writes beside a destination or to
-// test a folder.
+// temporary reports whether a name belongs to one of godwit's temporary files, which are written
+// beside a destination or to test a folder.
 func temporary(name string) bool {
 	if !strings.HasPrefix(name, ".") {
 		return false

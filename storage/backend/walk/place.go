@@ -14,8 +14,8 @@ import (
 	"godwit/transfer/locator"
 )
 
-// Place lists a folder as [backend.Lister] does. If the URL does not end in a slash and names a file,
-// the listing has that file.
+// Place lists a folder as [backend.Lister] does. If the URL does not end in a slash and names a
+// file, the listing consists of that file.
 func Place(ctx context.Context, backends *backend.Resolver, at backend.Location, opts backend.ListOptions) iter.Seq2[backend.Info, error] {
 	place, e := locator.ParseFolder(at.URL, "url")
 	if e != nil {
@@ -84,7 +84,7 @@ func statFile(ctx context.Context, backends *backend.Resolver, at backend.Locati
 	return file, nil
 }
 
-// refusalsOfFiles are the codes with which servers refuse to list a file.
+// refusalsOfFiles are the error codes that may result from trying to list a file as a folder.
 var refusalsOfFiles = []errcode.Code{
 	errcode.SourceMissing, errcode.NotFolder, errcode.ListDenied, errcode.ListFailed, errcode.StoreDenied, errcode.Status,
 }

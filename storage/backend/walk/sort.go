@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// sortMemory is how many bytes of entries one listing keeps in memory. Each open folder may
-	// always keep minSortMemory.
+	// sortMemory is how many bytes of entries one listing keeps in memory. Regardless of that
+	// limit, each open folder may keep minSortMemory bytes.
 	sortMemory    = 4 << 20
 	minSortMemory = 256 << 10
 	// itemOverhead is the memory of an item without its strings.
@@ -35,7 +35,7 @@ func byPath(a, b item) int { return strings.Compare(a.Path, b.Path) }
 
 // sorter sorts items by path. Items beyond its memory limit go to a temporary file in sorted runs.
 type sorter struct {
-	// limit and held are bytes of memory.
+	// limit is the memory limit, and held is the memory in use, both in bytes.
 	limit, held int
 	items       []item
 	file        *os.File

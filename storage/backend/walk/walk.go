@@ -22,8 +22,8 @@ import (
 const (
 	// maxDepth is how many levels of folders are read.
 	maxDepth = 512
-	// loopRepeats is how many times a folder must contain itself to be treated as a loop. Linux
-	// follows at most 40 links in a path.
+	// loopRepeats is how many levels deep a folder must contain itself to be treated as a loop. It
+	// is below the 40 links that Linux follows at most in a path.
 	loopRepeats = 32
 	// attempts is how many times a folder is read if the errors are transient.
 	attempts      = 3
@@ -67,7 +67,7 @@ type walker struct {
 type folder struct {
 	path    string
 	entries *sorter
-	// count and sum identify the content, whatever its order.
+	// count and sum are a fingerprint of the folder's entries that does not depend on their order.
 	count int
 	sum   uint64
 }
@@ -113,7 +113,8 @@ func (w *walker) visit(ctx context.Context, dir string) error {
 	return nil
 }
 
-// concernsFolder reports whether other folders may be readable after an error.
+// concernsFolder reports whether err affects only one folder, so that other folders may still be
+// readable.
 func concernsFolder(err error) bool {
 	e, ok := errors.AsType[*errcode.Error](err)
 	return ok && !e.Code.Retryable()
@@ -135,12 +136,13 @@ func (w *walker) enter(ctx context.Context, dir string) (*folder, error) {
 	return f, nil
 }
 
-// checkLoop returns an error for a link to an ancestor folder that the server reports as a folder.
-// Such a folder has the same entries as the ancestor, however often the path between them is
-// repeated.
+// checkLoop returns an error if f is really a link to an ancestor folder, although the server
+// reports it as a folder. Such a link has the same entries as the ancestor, and still has them when
+// the path from the ancestor to f is repeated many times.
 func (w *walker) checkLoop(ctx context.Context, f *folder) error {
 	same := func(other *folder) bool { return other.count == f.count && other.sum == f.sum }
-	// A loop through folders with a single entry yields nothing, and ends at maxDepth.
+	// Folders with a single entry need no check: a loop through them yields nothing, and ends at
+	// maxDepth.
 	if w.ReportsLinks || f.count < 2 {
 		return nil
 	}

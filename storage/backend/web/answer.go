@@ -25,9 +25,9 @@ type answer struct {
 	resource string
 }
 
-// judge decides whether a response may be delivered for a request, and as which range. Some servers
-// send a part with status 200, or everything with 206, so the headers take precedence over the
-// status.
+// judge decides whether a response is acceptable for a request, and which range of the content it
+// holds. Some servers send a part with status 200, or everything with 206, so the headers take
+// precedence over the status.
 func judge(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	if !hasContent(a.status) {
 		return nil, refused(req, a)
@@ -78,13 +78,15 @@ func rangeOf(a *answer) (*contentRange, *errcode.Error) {
 	return &cr, nil
 }
 
-// judgeWhole validates a response that holds the whole content. Even for a request at an offset it
-// returns the content from byte 0, with its own validator, and the caller decides what to do.
+// judgeWhole validates a response that holds the whole content. Even if the request had an offset,
+// the result starts at byte 0 and carries the response's own validator. The caller decides whether
+// to use it.
 func judgeWhole(req *backend.Request, a *answer) (*backend.Response, *errcode.Error) {
 	r := response(a)
 	r.Size, r.Length = a.length, a.length
-	// Only GET has ranges (RFC 9110, section 14.2), whatever the response claims. Some servers
-	// treat a range that covers everything as no range.
+	// Some servers respond to a range that covers the whole content as if no range had been
+	// requested, so rely on Accept-Ranges. Only GET supports ranges (RFC 9110, section 14.2),
+	// whatever the response claims.
 	r.Ranges = req.Offset == 0 && (req.Method == "" || req.Method == http.MethodGet) &&
 		strings.EqualFold(a.header.Get("Accept-Ranges"), "bytes")
 	if req.Offset > 0 && a.ranged {
@@ -122,7 +124,7 @@ func judgePart(req *backend.Request, a *answer, cr contentRange) (*backend.Respo
 	case req.Length >= 0 && cr.length() > req.Length:
 		return nil, badRange(fmt.Sprintf("the response has %d bytes, but %d were requested", cr.length(), req.Length))
 	case cr.Total < 0 && req.Size < 0:
-		// More bytes may follow, and only the total size would show that.
+		// Without the total size, it is unknown whether more bytes follow this range.
 		return nil, badRange("the response does not state the size of the file")
 	}
 	r.Offset, r.Length, r.Ranges = cr.First, cr.length(), true

@@ -20,8 +20,8 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	sums := digests{}
 	sums.addList(h["Repr-Digest"])
 	if encodingOf(http.Header{"Content-Encoding": h["X-Goog-Stored-Content-Encoding"]}) == "" {
-		// With a stored encoding, the hash would cover the compressed object, which was decoded in
-		// transit.
+		// X-Goog-Hash is usable only if the object is stored without an encoding. Otherwise the
+		// hash covers the compressed object, which was decoded in transit.
 		sums.addList(h["X-Goog-Hash"])
 	}
 	if r.Offset != 0 || r.Length != r.Size {
@@ -31,8 +31,8 @@ func checksumOf(h http.Header, r *backend.Response) content.Checksum {
 	sums.addList(h["Content-Digest"])
 	sums.add("md5", h.Get("Content-Md5"))
 	if !strings.EqualFold(h.Get("X-Amz-Checksum-Type"), "COMPOSITE") {
-		// If the type is not stated, a composite digest is still rejected, because its suffix -N is
-		// not valid base64.
+		// A composite digest is rejected even without the type header, because its suffix -N is not
+		// valid base64.
 		for name := range h {
 			if algorithm, found := strings.CutPrefix(name, answers.ChecksumPrefix); found {
 				sums.add(algorithm, h.Get(name))

@@ -26,7 +26,8 @@ import (
 type Client struct {
 	// StreamWriter speaks the upload protocols.
 	backend.StreamWriter
-	// OneLogin means that a refused password is treated as refused for all folders of a server.
+	// OneLogin means that a password that the server refuses for one folder is treated as refused
+	// for all its folders.
 	OneLogin bool
 	// FTP opens the targets of redirects to ftp:// and ftps://. If it is nil, such redirects are
 	// refused.
@@ -278,7 +279,8 @@ func (c *Client) accept(req *backend.Request, h *hop, x *network.Exchange, resou
 	}
 	config := c.config
 	if !r.Ranges || !r.Validator.Strong() {
-		// The download could not be resumed if this response were aborted.
+		// Be more tolerant of a slow response, because the download could not be resumed if the
+		// response were aborted.
 		config.StallTimeout, config.MinRate = max(config.StallTimeout, c.patience(req)), -1
 	}
 	r.Body = x.Body(r.Length, config)

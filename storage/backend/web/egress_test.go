@@ -60,7 +60,8 @@ func TestNamesAreJudgedWhenDialled(t *testing.T) {
 	}
 }
 
-// The address that a name resolved to at submission does not matter.
+// The policy is checked when connecting, so it does not matter which address a name resolved to
+// when the transfer was submitted.
 func TestRebindingIsDeniedAtTheDial(t *testing.T) {
 	o := webtest.New(t, webtest.Options{Size: 10})
 	port := o.Addr()[strings.LastIndexByte(o.Addr(), ':'):]
@@ -113,7 +114,8 @@ func TestEnvironmentIsNotConsulted(t *testing.T) {
 }
 
 func TestProxyIsUsedAndJudged(t *testing.T) {
-	// To a proxy the request's URL is absolute; this origin does not mind.
+	// An origin can act as the proxy, because it accepts the absolute URLs that clients send to
+	// proxies.
 	proxy := webtest.New(t, webtest.Options{Size: 10})
 	u, err := url.Parse(proxy.URL(""))
 	if err != nil {
@@ -135,7 +137,7 @@ func TestProxyIsUsedAndJudged(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// Behind a proxy nothing but the redirect loop sees where a redirect leads.
+	// Behind a proxy, only the code that follows redirects can check where a redirect leads.
 	proxy.Redirect("/r", 302, "http://169.254.169.254/latest")
 	c := newClient(t, nil, func(c *network.Config) {
 		c.Policy, c.Network.Proxy = egress.ServerPolicy(webtest.Prefixes("127.0.0.1/32"), nil), u.String()

@@ -48,8 +48,9 @@ func (c *Client) openFTP(ctx context.Context, req backend.Request, h hop, resour
 }
 
 // OpenByGateway asks the HTTP proxy to fetch an ftp:// URL itself, as curl and wget do. Most
-// proxies allow that, but allow CONNECT only to port 443. The response has the whole file. If the
-// proxy is not an FTP gateway, the error is noTunnel, the proxy's refusal of CONNECT.
+// proxies allow that, but allow CONNECT only to port 443. The response has the whole file. The
+// argument noTunnel is the error with which the proxy refused CONNECT; it is returned if the proxy
+// is not an FTP gateway either.
 func (c *Client) OpenByGateway(ctx context.Context, req backend.Request, noTunnel error) (*backend.Response, error) {
 	u, e := location.ParseRemote(req.URL)
 	if e != nil {

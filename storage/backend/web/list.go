@@ -63,7 +63,8 @@ func (c *Client) readIndex(ctx context.Context, req backend.Request, dir string,
 		return ListError(err)
 	}
 	defer r.Body.Close()
-	// A mirror has the same folders below another path. Any other redirect leads to something else.
+	// Accept a redirect only if its path ends in the same folders, as the path on a mirror does.
+	// Any other redirect does not lead to this folder's index.
 	page, err := url.Parse(r.Shown.ActualURL)
 	if err != nil || !strings.HasSuffix(page.Path, "/"+dir) {
 		return errcode.Errorf(errcode.ListFailed, "the server redirects to %s, which is not the index of this folder", r.Shown.ActualURL)

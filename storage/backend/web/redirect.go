@@ -20,9 +20,9 @@ type hop struct {
 	// body, if not nil, returns the request body of size bytes.
 	body func() (io.ReadCloser, error)
 	size int64
-	// trusted is set if every hop so far had the origin that the user's credentials are for, so
-	// that they may be sent. Once false it stays false, because another origin may have steered a
-	// chain that returns.
+	// trusted is set if the user's credentials may be sent, which requires that every hop so far
+	// had the origin that they are for. Once false it stays false, because a chain that returns to
+	// that origin may have been steered by a different origin.
 	trusted bool
 	// unprotected allows a redirect from https to http.
 	unprotected bool

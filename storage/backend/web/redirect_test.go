@@ -350,7 +350,7 @@ func TestOtherRedirects(t *testing.T) {
 	}
 }
 
-// The canary is in every secret place of a request; no failure repeats it.
+// Every secret part of the request contains a canary string, which must not appear in any error.
 func TestErrorsHoldNoSecrets(t *testing.T) {
 	const canary = "CANARY"
 	o := webtest.New(t, webtest.Options{Size: testSize})

@@ -20,7 +20,7 @@ func hasContent(status int) bool {
 	return status/100 == 2
 }
 
-// errEmpty is the cause of a refused range if the content has no bytes.
+// errEmpty is the cause of the error when a range is refused because the content is empty.
 var errEmpty = errors.New("the content is empty")
 
 // refused returns the error for a response that delivers no content for a request.

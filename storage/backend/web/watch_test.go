@@ -81,7 +81,7 @@ func TestSlowEnoughIsNotAnError(t *testing.T) {
 	})
 }
 
-// Back-pressure is not the server's fault.
+// A caller that reads slowly does not make the server count as too slow.
 func TestOurOwnSlownessIsNotAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := pipeClient(t, func(far net.Conn, _ *http.Request) {

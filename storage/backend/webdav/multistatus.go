@@ -40,8 +40,9 @@ type resource struct {
 }
 
 // parseMultistatus calls the function each for every resource of a document. It returns nil only if
-// the document is complete, has a resource, and is followed by nothing, because servers that fail
-// in the middle of a listing close the document and append their error message.
+// the document is complete, contains at least one resource, and has no trailing data. Trailing data
+// matters because servers that fail in the middle of a listing close the document and then append
+// their error message.
 func parseMultistatus(body io.Reader, each func(*resource) error) error {
 	limited := &io.LimitedReader{R: body, N: maxElement}
 	decoder := xml.NewDecoder(limited)
@@ -95,8 +96,9 @@ func unreadable(err error) *errcode.Error {
 	return errcode.Errorf(errcode.ListFailed, "the response to PROPFIND cannot be read: %v", err)
 }
 
-// split returns the clean path of the folder that has the resource, and the name in it. The name of
-// the root is empty. The href is a URL or an absolute path, which some servers do not escape.
+// split returns the clean path of the resource's parent folder, and the resource's name in that
+// folder. The name of the root is empty. The href may be a URL or an absolute path, and some
+// servers do not escape it.
 func (r *resource) split() (parent, name string) {
 	href := strings.TrimSpace(r.Href)
 	if locator.SchemeOf(href).HasHost() {
@@ -106,8 +108,8 @@ func (r *resource) split() (parent, name string) {
 	return path.Clean("/" + locator.DecodeEscapes(parent)), locator.DecodeEscapes(name)
 }
 
-// info returns the properties of the resource without a path, or the status that the server reports
-// in their place.
+// info returns the properties of the resource, leaving Path empty. If the server reports a status
+// instead of properties, info returns that status as an error.
 func (r *resource) info() (backend.Info, *errcode.Error) {
 	info := backend.Info{Dir: strings.HasSuffix(strings.TrimSpace(r.Href), "/"), Size: content.UnknownSize, Precision: time.Second}
 	status, described := statusOf(r.Status), len(r.Propstats) == 0

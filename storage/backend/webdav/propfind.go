@@ -22,9 +22,9 @@ const wantedProperties = `<?xml version="1.0" encoding="utf-8"?>
 <D:propfind xmlns:D="DAV:"><D:prop><D:resourcetype/><D:getcontentlength/><D:getlastmodified/><D:getetag/></D:prop></D:propfind>
 `
 
-// propfind calls the function each for every resource that the server reports, with the decoded
-// path of the request after redirects. The credentials in the location at belong to the origin of
-// home.
+// propfind calls the function each for every resource that the server reports, and also passes it
+// the decoded path of the request after redirects. The argument home is a URL of the origin for
+// which the location's credentials were given.
 func (c *Client) propfind(ctx context.Context, at backend.Location, home, depth string, each func(requested string, r *resource) error) error {
 	req := at.Request()
 	req.URL, req.Home, req.Method, req.Body = httpURL(at.URL), httpURL(home), "PROPFIND", []byte(wantedProperties)
@@ -58,7 +58,8 @@ func (c *Client) describe(ctx context.Context, at backend.Location) (backend.Inf
 	return c.describeFor(ctx, at, at.URL)
 }
 
-// describeFor is describe with credentials that were given for the origin of home.
+// describeFor is like describe, but the location's credentials were given for the origin of the URL
+// home.
 func (c *Client) describeFor(ctx context.Context, at backend.Location, home string) (backend.Info, *errcode.Error) {
 	var first *resource
 	err := c.propfind(ctx, at, home, "0", func(_ string, r *resource) error {

@@ -88,7 +88,7 @@ Alias /dav %[3]q
 	})
 }
 
-// sharedFolder is a folder in which a server of another user can write.
+// sharedFolder is a folder that is writable for a server that runs as a different user.
 type sharedFolder struct{ backendtest.Folder }
 
 func (f sharedFolder) Put(t *testing.T, name string, content []byte, modified time.Time) {

@@ -19,9 +19,9 @@ import (
 )
 
 // WebDAV has no standard way to append to a file. The temporary file is written with one PUT, and
-// an interrupted PUT starts again. The offset of a session is therefore 0 or the size.
+// an interrupted PUT starts again. The offset of a session is therefore either 0 or the full size.
 
-// protocol is what transfers show as the protocol of their upload.
+// protocol is the upload protocol that is shown for WebDAV transfers.
 const protocol remote.Protocol = "webdav"
 
 // Probe returns the only protocol of WebDAV URLs.
@@ -70,7 +70,8 @@ func (c *Client) checkDestination(ctx context.Context, u *upload.Upload) *upload
 	return checkReplaceable(u, there)
 }
 
-// checkReplaceable refuses a folder even with Replace, because MOVE would delete everything in it.
+// checkReplaceable fails if the upload must not replace the existing resource there. It refuses a
+// folder even if Replace is set, because MOVE would delete everything in the folder.
 func checkReplaceable(u *upload.Upload, there *backend.Info) *upload.Failure {
 	switch {
 	case there == nil:
@@ -240,7 +241,8 @@ func (c *Client) publish(ctx context.Context, u *upload.Upload) (*upload.Answer,
 	destination := httpURL(u.URL)
 	r, f := c.move(ctx, u, destination)
 	if f == nil && r.Status == http.StatusBadGateway {
-		// A server behind a proxy assumes that the URL belongs to a different server.
+		// A server behind a proxy may not recognize the destination URL as its own. Retry with only
+		// the path.
 		if byPath, f := c.move(ctx, u, strings.TrimPrefix(destination, locator.OriginOf(destination))); f == nil && byPath.Status != http.StatusBadRequest {
 			r = byPath
 		}

@@ -5,7 +5,8 @@ import "time"
 // ETagMode selects the entity tag of responses.
 type ETagMode int
 
-// The entity tags. Strong is the default; every generation has its own.
+// These are the entity tag modes. The default is a strong tag that is different for every
+// generation of the content.
 const (
 	ETagStrong ETagMode = iota
 	ETagWeak

@@ -8,8 +8,8 @@ import (
 	"io"
 )
 
-// BlockSize is the unit of content in bytes. Each block begins with its seed,
-// generation and offset, so that a splice shows where it came from.
+// BlockSize is the size in bytes of the blocks that make up the content. Each block begins with its
+// seed, generation and offset, so that a misplaced block shows where it came from.
 const BlockSize = 4096
 
 const headerSize = 24

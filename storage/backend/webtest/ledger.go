@@ -13,8 +13,8 @@ import (
 type Served struct {
 	Path       string
 	Generation uint64
-	// Connection numbers the connections from 1. Responses with the same number shared a
-	// connection.
+	// Connection is the number of the response's connection, counted from 1. Responses with the
+	// same number shared a connection.
 	Connection     int64
 	Offset, Length int64
 	// First is when the response began, and Last is when its latest bytes were handed to the
@@ -62,7 +62,8 @@ func (l *ledger) tell() {
 	l.changed = make(chan struct{})
 }
 
-// wait blocks until come returns true, or returns the error of ctx. It calls come with mu held.
+// wait blocks until the condition function come returns true. If ctx ends first, wait returns its
+// error. come is called with mu held.
 func (l *ledger) wait(ctx context.Context, come func() bool) error {
 	for {
 		l.mu.Lock()

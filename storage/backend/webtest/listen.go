@@ -57,7 +57,7 @@ func (f *Server) Listen(server *http.Server, opts Options) error {
 		return err
 	}
 	f.done.Go(func() {
-		// Serve always returns an error, which Close causes.
+		// Ignore the error: Serve always returns one when Close is called.
 		if opts.TLS {
 			_ = server.ServeTLS(f.listener, "", "")
 			return

@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// Ports that a test may assign to a program. They are below the ephemeral ports of Linux, macOS and
-// Windows, so that no connection gets one by chance while it is unused. Each test process has its
-// own range, because packages are tested in parallel.
+// These constants define the ports that a test may assign to a program. The ports are below the
+// ephemeral ports of Linux, macOS and Windows, so that no outgoing connection takes one by chance
+// while it is unused. Each test process has its own range, because packages are tested in parallel.
 const (
 	firstPort = 20_000
 	lastPort  = 32_000

@@ -8,7 +8,8 @@ import (
 	"godwit/storage/backend/webtest"
 )
 
-// TestFreePorts asks for more ports than a process has, one of them taken.
+// TestFreePorts requests more ports in total than the process's range has, while one port of the
+// range is in use.
 func TestFreePorts(t *testing.T) {
 	taken, err := net.Listen("tcp", webtest.FreeAddress())
 	if err != nil {

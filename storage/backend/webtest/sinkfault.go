@@ -135,7 +135,8 @@ func (t *taking) content(write func([]byte)) bool {
 	return true
 }
 
-// taken reports whether an executed request should get a response.
+// taken applies the faults that suppress the response to an executed request, and reports whether
+// the response should be sent.
 func (t *taking) taken() bool {
 	switch t.fault.Kind {
 	case FaultLost:

@@ -33,7 +33,7 @@ func (s *Sink) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// object serves a path itself.
+// object serves a request for the object at a path, as opposed to a session or a multipart upload.
 func (t *taking) object() {
 	switch t.r.Method {
 	case http.MethodHead, http.MethodGet:
@@ -130,8 +130,8 @@ func (t *taking) append(o *stored, first int64) bool {
 	})
 }
 
-// sentRange parses the Content-Range of a request: "bytes a-b/total", or
-// "bytes */total" with a first of -1.
+// sentRange parses the Content-Range of a request, which is "bytes a-b/total" or "bytes */total".
+// For the second form, first is -1.
 func sentRange(value string) (first, last, total int64, ok bool) {
 	value, ok = strings.CutPrefix(value, "bytes ")
 	span, all, found := strings.Cut(value, "/")

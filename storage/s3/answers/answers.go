@@ -88,7 +88,8 @@ var transientCodes = map[string]bool{"RequestTimeout": true, "RequestError": tru
 var codeKinds = map[string]storage.Kind{
 	minio.NoSuchUpload: storage.ErrNoUpload,
 	"InvalidPart":      storage.ErrPartLost,
-	// No part is planned too small, so a late, truncated write must have replaced a complete part.
+	// No part is ever planned below the minimum size, so this code means that a delayed, truncated
+	// write has replaced a complete part.
 	"EntityTooSmall":                 storage.ErrPartLost,
 	"InvalidPartOrder":               storage.ErrInvalid,
 	"EntityTooLarge":                 storage.ErrInvalid,
@@ -130,8 +131,8 @@ const (
 	CodeAccessDenied = "AccessDenied"
 	CodeNoBucket     = minio.NoSuchBucket
 	codeClockSkew    = "RequestTimeTooSkewed"
-	// CodeConditionConflict refuses an upload permanently, so its parts must be sent again (S3 API
-	// reference, CompleteMultipartUpload, If-None-Match).
+	// CodeConditionConflict means that an upload was refused permanently, so its parts must be sent
+	// again (S3 API reference, CompleteMultipartUpload, If-None-Match).
 	CodeConditionConflict = "ConditionalRequestConflict"
 )
 
@@ -147,7 +148,8 @@ type ResponseError struct {
 	Unsigned string
 }
 
-// Is reports whether the error has a cause of package storage.
+// Is reports whether the error corresponds to target, one of the causes that package storage
+// defines.
 func (e *ResponseError) Is(target error) bool {
 	return target == storage.ErrNotPermitted && e.Code == CodeAccessDenied ||
 		target == storage.ErrNoBucket && e.Code == CodeNoBucket

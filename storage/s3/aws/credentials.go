@@ -115,7 +115,8 @@ func selectProvider(ctx context.Context, server Server) (sdk.CredentialsProvider
 }
 
 func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
-	// A proxy would return the credentials of its own machine.
+	// Bypass any proxy, because the metadata service would then return the credentials of the
+	// proxy's machine.
 	direct := awshttp.NewBuildableClient().WithTimeout(metadataTimeout).WithTransportOptions(func(t *http.Transport) { t.Proxy = nil })
 	metadata := imds.New(imds.Options{
 		HTTPClient: direct, Retryer: sdk.NopRetryer{}, Logger: logging.Nop{},
@@ -137,7 +138,8 @@ func loadOptions(p profile, server Server) []func(*config.LoadOptions) error {
 	}
 }
 
-// isInstanceRole reports whether a provider is the last resort, which no setting has asked for.
+// isInstanceRole reports whether a provider uses the machine's instance role, which is the fallback
+// when no setting names a source.
 func isInstanceRole(provider sdk.CredentialsProvider) bool {
 	return sdk.IsCredentialsProvider(provider, (*ec2rolecreds.Provider)(nil))
 }

@@ -25,7 +25,8 @@ type Settings struct {
 	CABundle []byte
 	// Proxy is for requests to AWS.
 	Proxy httpproxy.Config
-	// Identity differs between settings that may lead to different credentials. It holds no secret.
+	// Identity is a fingerprint that differs between settings that may lead to different
+	// credentials. It holds no secret.
 	Identity string
 	// Profiles are all profiles of the AWS files, by name.
 	Profiles map[string]Profile
@@ -105,8 +106,8 @@ type profile struct {
 	sections            []*ini.Section
 }
 
-// loadProfile reads the profile with a name, or else the profile that AWS_PROFILE names. A missing
-// profile is an error only where credentials must come from it.
+// loadProfile reads the named profile or, if name is "", the profile that AWS_PROFILE names. A
+// missing profile is an error only if credentials must come from it.
 func loadProfile(name string) (p profile, err error) {
 	if p.credentials, err = loadFile(credentialsFile()); err != nil {
 		return profile{}, err
@@ -191,9 +192,9 @@ func nested(sections []*ini.Section, key, name string) string {
 	return ""
 }
 
-// endpoints returns the URL of the S3 server in the variables and in the profile, "" for none. The
-// setting for the service takes precedence over the general setting ("Service-specific endpoints",
-// AWS SDKs Reference Guide).
+// endpoints returns the URL of the S3 server according to the environment variables, and according
+// to the profile. Each is "" if it is not set. The S3-specific setting takes precedence over the
+// general setting ("Service-specific endpoints", AWS SDKs Reference Guide).
 func (p profile) endpoints() (inVariables, inFile string) {
 	if strings.EqualFold(cmp.Or(os.Getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), p.get("ignore_configured_endpoint_urls")), "true") {
 		return "", ""

@@ -14,8 +14,9 @@ const (
 	renewAhead = 5 * time.Minute
 )
 
-// NewCache returns credentials for minio-go that call find at first use, and again only shortly
-// before they expire or after Expire. The absence of credentials is cached, too.
+// NewCache returns cached credentials for minio-go. The cache calls find at first use, and calls it
+// again only shortly before the credentials expire or after a call to Expire. The absence of
+// credentials is cached, too.
 func NewCache(find Finder, server Server) *credentials.Credentials {
 	return credentials.New(&provider{find: find, server: server})
 }

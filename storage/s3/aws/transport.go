@@ -19,7 +19,7 @@ import (
 // CodeExpired is the error code for credentials that have expired.
 const CodeExpired = "ExpiredToken"
 
-// searchInterval is the least time between two searches for credentials that do not exist.
+// searchInterval is the minimum time between two searches for credentials while none are found.
 const searchInterval = time.Minute
 
 // maxRefusal is how many bytes of an error response are read.
@@ -35,8 +35,8 @@ type Transport struct {
 	Renewable bool
 	// Path is the endpoint's path, without a trailing slash.
 	Path string
-	// Region is the region that minio-go signs for. regions holds the different regions of
-	// individual buckets.
+	// Region is the region that minio-go signs for. regions holds the region of each bucket that is
+	// in a different region.
 	Region  string
 	regions sync.Map
 	// firstRefused is the time of the first refusal of an unsigned request since the last search
@@ -70,9 +70,9 @@ func (t *Transport) Send(req *http.Request, bucket string, changed bool) (*http.
 	return t.sendTo(req, region, changed)
 }
 
-// needsCredentials reports whether a response is a reason to search for credentials again: either
-// the current credentials have expired or were replaced, or there are none and requests have been
-// refused for a while.
+// needsCredentials reports whether a response is a reason to search for credentials again. That is
+// the case if the current credentials have expired or were replaced, or if there are no credentials
+// and requests have been refused for a while.
 func (t *Transport) needsCredentials(req *http.Request, resp *http.Response, code string) bool {
 	if req.Header.Get("Authorization") != "" || resp.StatusCode != http.StatusForbidden {
 		return strings.HasPrefix(code, CodeExpired) || t.Renewable && (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch")
@@ -133,8 +133,8 @@ func (t *Transport) sign(req *http.Request, region string) (*http.Request, error
 	return req, nil
 }
 
-// withErrorBody returns a response whose body has the reason for an error. A response to HEAD has
-// no body, so a GET is sent too.
+// withErrorBody returns a response whose body contains the reason for a refusal. A response to HEAD
+// has no body, so a refused HEAD request is repeated as a GET.
 func (t *Transport) withErrorBody(req *http.Request, region string, resp *http.Response) *http.Response {
 	if req.Method != http.MethodHead || !isRefusal(resp) {
 		return resp

@@ -27,7 +27,7 @@ const (
 // Meta is a node's description of itself. Gossip limits it to 512 bytes.
 type Meta struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The id of this run of the node's process, and the number of runs so far.
+	// incarnation identifies this run of the node's process. epoch is the number of runs so far.
 	Incarnation string `protobuf:"bytes,1,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Epoch       uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// The host:port at which other nodes reach the node.
@@ -41,7 +41,7 @@ type Meta struct {
 	Draining bool `protobuf:"varint,7,opt,name=draining,proto3" json:"draining,omitempty"`
 	// The node receives no new work.
 	Cordoned bool `protobuf:"varint,8,opt,name=cordoned,proto3" json:"cordoned,omitempty"`
-	// The node has just returned and briefly receives no work.
+	// The node has just rejoined the cluster, and receives no work for a short time.
 	Held bool `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
 	// The node is not a member yet: it is still checking that it belongs in this cluster.
 	Joining bool `protobuf:"varint,10,opt,name=joining,proto3" json:"joining,omitempty"`
@@ -276,7 +276,7 @@ type Load struct {
 	Preemptible  int64  `protobuf:"varint,8,opt,name=preemptible,proto3" json:"preemptible,omitempty"`
 	Turnover     int64  `protobuf:"varint,9,opt,name=turnover,proto3" json:"turnover,omitempty"`
 	TurnoverHigh int64  `protobuf:"varint,10,opt,name=turnover_high,json=turnoverHigh,proto3" json:"turnover_high,omitempty"`
-	// Bytes, and bytes per second.
+	// remaining is in bytes, and rate is in bytes per second.
 	Remaining     int64         `protobuf:"varint,11,opt,name=remaining,proto3" json:"remaining,omitempty"`
 	Rate          int64         `protobuf:"varint,12,opt,name=rate,proto3" json:"rate,omitempty"`
 	Closed        bool          `protobuf:"varint,13,opt,name=closed,proto3" json:"closed,omitempty"`
@@ -467,7 +467,8 @@ func (x *State) GetLeft() []string {
 	return nil
 }
 
-// Offer is the work in shards that may move, by one measure.
+// Offer measures the work in the shards that the node could give away: the total for all these
+// shards, and the amount in the smallest shard. Each Offer uses one measure of work.
 type Load_Offer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Total         int64                  `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`

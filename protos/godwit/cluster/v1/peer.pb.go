@@ -26,7 +26,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// CreateCall records a new transfer. Its secrets are sealed as in a record.
+// CreateCall records a new transfer. The transfer's secrets are sealed (encrypted), as they are in
+// a record.
 type CreateCall struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Transfer *v1.Transfer           `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
@@ -555,7 +556,7 @@ func (x *Cancel) GetReason() string {
 // Update changes the fields that are set.
 type Update struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A sealed godwit.record.v1.Secret with source, headers and network.
+	// A sealed (encrypted) godwit.record.v1.Secret with the new source, headers and network settings.
 	Sealed          []byte  `protobuf:"bytes,1,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	HasSource       bool    `protobuf:"varint,2,opt,name=has_source,json=hasSource,proto3" json:"has_source,omitempty"`
 	HasHeaders      bool    `protobuf:"varint,3,opt,name=has_headers,json=hasHeaders,proto3" json:"has_headers,omitempty"`
@@ -565,8 +566,8 @@ type Update struct {
 	RateSchedule    string  `protobuf:"bytes,90,opt,name=rate_schedule,json=rateSchedule,proto3" json:"rate_schedule,omitempty"`
 	Group           *string `protobuf:"bytes,7,opt,name=group,proto3,oneof" json:"group,omitempty"`
 	CompletionGroup *string `protobuf:"bytes,8,opt,name=completion_group,json=completionGroup,proto3,oneof" json:"completion_group,omitempty"`
-	// Changes to individual headers, if not all headers are replaced. Headers to set or append are
-	// sealed.
+	// Changes to individual headers, used unless the update replaces all headers. The headers to set
+	// or append are in the sealed fields.
 	RemoveHeaders []string `protobuf:"bytes,9,rep,name=remove_headers,json=removeHeaders,proto3" json:"remove_headers,omitempty"`
 	SetHeaders    bool     `protobuf:"varint,10,opt,name=set_headers,json=setHeaders,proto3" json:"set_headers,omitempty"`
 	AppendHeaders bool     `protobuf:"varint,11,opt,name=append_headers,json=appendHeaders,proto3" json:"append_headers,omitempty"`
@@ -1053,7 +1054,8 @@ func (x *Result) GetHolder() string {
 // Snapshot is a transfer as users see it: without secrets.
 type Snapshot struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The parts are omitted; ranges replaces them.
+	// The record of the transfer without its list of parts. The field ranges describes the stored
+	// bytes instead.
 	Transfer *v1.Transfer `protobuf:"bytes,1,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// URLs without queries.
 	Source   string   `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
@@ -1244,7 +1246,8 @@ type ListCall struct {
 	Destination     string                 `protobuf:"bytes,10,opt,name=destination,proto3" json:"destination,omitempty"`
 	Order           int32                  `protobuf:"varint,11,opt,name=order,proto3" json:"order,omitempty"`
 	Descending      bool                   `protobuf:"varint,12,opt,name=descending,proto3" json:"descending,omitempty"`
-	// Together with after_id, the sort position at which the previous page ended.
+	// The sort key at which the previous page ended. Together with after_id, it specifies where this
+	// page starts.
 	AfterKey       int64  `protobuf:"varint,16,opt,name=after_key,json=afterKey,proto3" json:"after_key,omitempty"`
 	Search         string `protobuf:"bytes,13,opt,name=search,proto3" json:"search,omitempty"`
 	NeedsAttention bool   `protobuf:"varint,14,opt,name=needs_attention,json=needsAttention,proto3" json:"needs_attention,omitempty"`
@@ -1485,8 +1488,8 @@ func (x *ListResult) GetError() *v1.Error {
 	return nil
 }
 
-// FollowCall waits for changes of the node's transfers. The node keeps the caller's reader between
-// calls.
+// FollowCall waits for changes to the node's transfers. The node keeps the caller's subscription
+// (its reader) between calls.
 type FollowCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the caller's subscription.
@@ -1707,13 +1710,15 @@ func (x *StatusCall) GetNamespace() string {
 type StatusResult struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Shards int32                  `protobuf:"varint,1,opt,name=shards,proto3" json:"shards,omitempty"`
-	// Transfers by status, and those that need attention by error code.
+	// transfers counts the node's transfers by status. attention counts the transfers that need
+	// attention, by error code.
 	Transfers map[string]int32 `protobuf:"bytes,4,rep,name=transfers,proto3" json:"transfers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Attention map[string]int32 `protobuf:"bytes,5,rep,name=attention,proto3" json:"attention,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// Bytes per second.
 	Received int64 `protobuf:"varint,6,opt,name=received,proto3" json:"received,omitempty"`
 	Sent     int64 `protobuf:"varint,7,opt,name=sent,proto3" json:"sent,omitempty"`
-	// The counts include summaries that have not been compared with their records yet.
+	// Some counts come from cached summaries of ended records, which have not yet been checked
+	// against the records themselves.
 	Unverified    bool `protobuf:"varint,20,opt,name=unverified,proto3" json:"unverified,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1880,8 +1885,8 @@ func (*RoleResult) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
-// HostLimitCall reports the caller's demand for origin hosts to the node that enforces their
-// limits.
+// HostLimitCall reports how many connections the caller needs to each origin host. It is sent to
+// the node that enforces the connection limits of those hosts.
 type HostLimitCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Demands       []*HostDemand          `protobuf:"bytes,1,rep,name=demands,proto3" json:"demands,omitempty"`
@@ -1928,9 +1933,11 @@ func (x *HostLimitCall) GetDemands() []*HostDemand {
 
 type HostDemand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A host, or "namespace/NAME" in a demand for slots under a quota.
+	// The name of a host. In a demand for slots under a namespace's quota, it is "namespace/NAME"
+	// instead.
 	Host string `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
-	// The number of running or waiting transfers, and of the connections that they may have.
+	// transfers is the number of running or waiting transfers. running is the number of connections
+	// that those transfers may use.
 	Transfers int32 `protobuf:"varint,2,opt,name=transfers,proto3" json:"transfers,omitempty"`
 	Running   int32 `protobuf:"varint,4,opt,name=running,proto3" json:"running,omitempty"`
 	// The host has asked the caller to send no requests before this time.
@@ -2132,7 +2139,7 @@ func (x *HostLease) GetSurplus() []string {
 // EntityCall is a request to a completion group, a transfer group or a task.
 type EntityCall struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "g", "q" or "k".
+	// "g" for a completion group, "q" for a transfer group, or "k" for a task.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Id   string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Op   string `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
@@ -2401,7 +2408,8 @@ func (x *EntityListResult) GetShards() []byte {
 	return nil
 }
 
-// CensusCall requests the members of a set that a node has.
+// CensusCall asks a node which of its transfers are members of a given completion group or transfer
+// group.
 type CensusCall struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Group           string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -2547,7 +2555,8 @@ type Member struct {
 	CompletionGroup string `protobuf:"bytes,8,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	// The transfer has run before, on any node.
 	Started bool `protobuf:"varint,9,opt,name=started,proto3" json:"started,omitempty"`
-	// Orders the reports of one sender about a member, because messages may arrive out of order.
+	// source identifies the sender, and sequence orders that sender's reports about the member. Both
+	// are needed because messages may arrive out of order.
 	Source        string `protobuf:"bytes,10,opt,name=source,proto3" json:"source,omitempty"`
 	Sequence      uint64 `protobuf:"varint,11,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2661,7 +2670,8 @@ func (x *Member) GetSequence() uint64 {
 	return 0
 }
 
-// TurnCall grants or revokes the turn of a transfer.
+// TurnCall grants or revokes a transfer's turn, which is its permission to run in its transfer
+// group.
 type TurnCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3323,8 +3333,9 @@ func (*ShareResult) Descriptor() ([]byte, []int) {
 	return file_godwit_cluster_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
-// LeadCall asks which transfer fetches the content that key identifies. The caller becomes that
-// transfer if there is none, or if the current one is the transfer named in lost.
+// LeadCall asks which transfer is the leader for the content that key identifies, that is, which
+// transfer fetches the content. The calling transfer becomes the leader if there is none, or if the
+// current leader is the transfer named in lost.
 type LeadCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`

@@ -24,17 +24,18 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Batch is the record "shards/<hhh>/b/<id>": the work on one page of a run. A sync sets the fields
-// up to "deletes" to create a batch.
+// Batch is the record "shards/<hhh>/b/<id>". A batch executes one page of entries of a sync's run.
+// To create a batch, the sync sets the fields up to "deletes".
 type Batch struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the sync, and the number and start of the run.
 	Sync    string                 `protobuf:"bytes,1,opt,name=sync,proto3" json:"sync,omitempty"`
 	Run     int64                  `protobuf:"varint,2,opt,name=run,proto3" json:"run,omitempty"`
 	Started *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=started,proto3" json:"started,omitempty"`
-	// The settings of the sync, sealed for the key of this record.
+	// The settings of the sync, sealed (encrypted) and bound to this record's key in the store.
 	Sealed []byte `protobuf:"bytes,4,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// The prefix of the sync's pages, and the page with the entries.
+	// pages is the prefix under which the sync's pages are stored. plan refers to the page with this
+	// batch's entries.
 	Pages string   `protobuf:"bytes,7,opt,name=pages,proto3" json:"pages,omitempty"`
 	Plan  *PageRef `protobuf:"bytes,5,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The batch executes the deletions of its page instead of the other actions.
@@ -191,7 +192,7 @@ type BatchStatus struct {
 	InFlight int64 `protobuf:"varint,2,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
 	// Why the batch waits; empty while it works.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Another request to create the batch resumes it.
+	// The batch is paused. Repeating the request that created the batch resumes it.
 	Paused bool `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
 	// As in Batch.
 	Result *PageRef `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`

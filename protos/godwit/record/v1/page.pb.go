@@ -97,7 +97,8 @@ type PageEntry struct {
 	Run         int64        `protobuf:"varint,5,opt,name=run,proto3" json:"run,omitempty"`
 	Source      *FileVersion `protobuf:"bytes,6,opt,name=source,proto3" json:"source,omitempty"`
 	Destination *FileVersion `protobuf:"bytes,7,opt,name=destination,proto3" json:"destination,omitempty"`
-	// Both are set if the file was in sync, or neither.
+	// The versions of the source and the destination when the file was last in sync. Neither is set
+	// if it has not been in sync.
 	SyncedSource      *FileVersion `protobuf:"bytes,8,opt,name=synced_source,json=syncedSource,proto3" json:"synced_source,omitempty"`
 	SyncedDestination *FileVersion `protobuf:"bytes,9,opt,name=synced_destination,json=syncedDestination,proto3" json:"synced_destination,omitempty"`
 	Crc64             *uint64      `protobuf:"fixed64,10,opt,name=crc64,proto3,oneof" json:"crc64,omitempty"`
@@ -419,9 +420,9 @@ func (x *PageError) GetRetryAfterNanos() int64 {
 type PageRef struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The last path below the reference.
+	// The last path in the referenced page, including the pages that it refers to.
 	Last []byte `protobuf:"bytes,2,opt,name=last,proto3" json:"last,omitempty"`
-	// The number of pages of entries below the reference.
+	// The number of pages of entries that this reference covers, directly or indirectly.
 	Pages         int64   `protobuf:"varint,3,opt,name=pages,proto3" json:"pages,omitempty"`
 	Counts        *Counts `protobuf:"bytes,4,opt,name=counts,proto3" json:"counts,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -32,8 +32,8 @@ type Envelope struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The format version of the body. A reader refuses a version above its own.
 	Format uint32 `protobuf:"varint,1,opt,name=format,proto3" json:"format,omitempty"`
-	// Unique to each write. It distinguishes a lost response from a lost race, and keeps two bodies
-	// from ever being equal.
+	// Unique to each write. After a lost response, it tells the writer whether its own write or a
+	// competing write succeeded. It also keeps two stored records from ever being equal.
 	WriteId []byte `protobuf:"bytes,2,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
 	// Grows with every change of ownership.
 	Epoch uint64 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
@@ -279,14 +279,15 @@ type Lease struct {
 	Cordoned bool `protobuf:"varint,11,opt,name=cordoned,proto3" json:"cordoned,omitempty"`
 	// Some of the running transfers, so that a node that takes over can start with them.
 	Running []string `protobuf:"bytes,12,rep,name=running,proto3" json:"running,omitempty"`
-	// How long the node works without a renewal; 10 s if unset. Only versions that take shards
-	// without revoking the lease use this field. A lease with an expiry sets it to a year, so that
-	// those versions never take its shards.
+	// How long the node keeps working without renewing the lease; 10 s if unset. This field is read
+	// only by older versions, which take over shards without revoking the lease. When expiry is set,
+	// timeout is a year, so that those versions never take this node's shards.
 	Timeout *durationpb.Duration `protobuf:"bytes,13,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// The node works only on shards that the record "owners" assigns to it. False for older versions
 	// and for commands on a data folder.
 	UsesOwners bool `protobuf:"varint,14,opt,name=uses_owners,json=usesOwners,proto3" json:"uses_owners,omitempty"`
-	// The last incarnations of this process that lost the lease; they have not crashed.
+	// The most recent incarnations of this process that ended because they lost the lease, not
+	// because they crashed.
 	Fenced []string `protobuf:"bytes,15,rep,name=fenced,proto3" json:"fenced,omitempty"`
 	// How long the lease must be without a renewal before another node may revoke it.
 	Expiry *durationpb.Duration `protobuf:"bytes,16,opt,name=expiry,proto3" json:"expiry,omitempty"`
@@ -294,8 +295,9 @@ type Lease struct {
 	Idle bool `protobuf:"varint,17,opt,name=idle,proto3" json:"idle,omitempty"`
 	// The node that has revoked the lease. It also sets released, which older versions understand.
 	RevokedBy string `protobuf:"bytes,18,opt,name=revoked_by,json=revokedBy,proto3" json:"revoked_by,omitempty"`
-	// A lease of this process was revoked because its port refused connections. If the process writes
-	// a lease again, the refusal was misleading, and later refusals are ignored.
+	// An earlier lease of this process was revoked because the process's port refused connections. If
+	// the process then writes a lease again, it was still alive, so later refused connections are not
+	// taken as a sign of its death.
 	PortRefused   bool `protobuf:"varint,19,opt,name=port_refused,json=portRefused,proto3" json:"port_refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -469,13 +471,13 @@ type Owners struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unique to each write, so that two bodies are never equal.
 	WriteId []byte `protobuf:"bytes,1,opt,name=write_id,json=writeId,proto3" json:"write_id,omitempty"`
-	// All nodes that the rows name.
+	// All nodes that the fields owner and next refer to.
 	Nodes []*Owner `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// The current and the next owner of each shard, as 1-based indexes into nodes; 0 means none.
 	Owner []uint32 `protobuf:"varint,3,rep,packed,name=owner,proto3" json:"owner,omitempty"`
 	Next  []uint32 `protobuf:"varint,4,rep,packed,name=next,proto3" json:"next,omitempty"`
-	// The shards that their owners received because they had free capacity. The node that the hash
-	// proposes does not request them.
+	// The shards that were given to their owner because it had free capacity. The node to which the
+	// hash would assign such a shard does not ask for it back.
 	Lent          []uint32 `protobuf:"varint,5,rep,packed,name=lent,proto3" json:"lent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -594,7 +596,7 @@ type Transfer struct {
 	Purging bool `protobuf:"varint,36,opt,name=purging,proto3" json:"purging,omitempty"`
 	// The number of consecutive attempts that found no network.
 	Outages int32 `protobuf:"varint,37,opt,name=outages,proto3" json:"outages,omitempty"`
-	// The tasks for the notifications about the end have been created.
+	// The tasks that send the notifications about the end of the transfer have been created.
 	Told bool `protobuf:"varint,38,opt,name=told,proto3" json:"told,omitempty"`
 	// The number of consecutive upload sessions that the server has lost.
 	SessionsLost int32 `protobuf:"varint,39,opt,name=sessions_lost,json=sessionsLost,proto3" json:"sessions_lost,omitempty"`
@@ -602,7 +604,8 @@ type Transfer struct {
 	// itself is in Secret.
 	AnswerSize     *int64 `protobuf:"varint,40,opt,name=answer_size,json=answerSize,proto3,oneof" json:"answer_size,omitempty"`
 	MaybeDuplicate bool   `protobuf:"varint,41,opt,name=maybe_duplicate,json=maybeDuplicate,proto3" json:"maybe_duplicate,omitempty"`
-	// The features that the transfer avoids at its sources.
+	// The limitations of its sources that the transfer has adapted to, such as failing range
+	// requests.
 	Fallbacks []*Fallback `protobuf:"bytes,42,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
 	// When the transfer began to wait for a slot, and when it first got one.
 	Queued  *timestamppb.Timestamp `protobuf:"bytes,43,opt,name=queued,proto3" json:"queued,omitempty"`
@@ -612,11 +615,13 @@ type Transfer struct {
 	WaitUntil  *timestamppb.Timestamp `protobuf:"bytes,46,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"`
 	// The last span of work on the transfer; absent if tracing is off.
 	Span *Span `protobuf:"bytes,47,opt,name=span,proto3" json:"span,omitempty"`
-	// A copy of the sealed Outgoing.in_place, because the format of the record depends on it.
+	// An unencrypted copy of Outgoing.in_place, which is sealed. The copy is needed because the
+	// record's format version depends on it.
 	InPlace bool `protobuf:"varint,60,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
-	// The URL under which a copy between two servers may have spooled its source.
+	// For a copy between two servers, the URL at which the content of the source may have been
+	// spooled (stored temporarily).
 	Spool string `protobuf:"bytes,70,opt,name=spool,proto3" json:"spool,omitempty"`
-	// Absent unless an owner has died while it had the transfer.
+	// Absent unless a node has died while it owned the transfer.
 	Suspicion     *Suspicion `protobuf:"bytes,61,opt,name=suspicion,proto3" json:"suspicion,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1343,8 +1348,9 @@ type Spec struct {
 	WhileAttached bool `protobuf:"varint,31,opt,name=while_attached,json=whileAttached,proto3" json:"while_attached,omitempty"`
 	NoShare       bool `protobuf:"varint,32,opt,name=no_share,json=noShare,proto3" json:"no_share,omitempty"`
 	IgnoreSize    bool `protobuf:"varint,70,opt,name=ignore_size,json=ignoreSize,proto3" json:"ignore_size,omitempty"`
-	// Hashes of the settings of the command that created the transfer. One covers the settings for
-	// all transfers, the other those that select credentials for S3 and SFTP.
+	// Hashes of the settings of the command that created the transfer. local_settings covers the
+	// settings that apply to all transfers. identity_settings covers the settings that select
+	// credentials for S3 and SFTP.
 	LocalSettings    string `protobuf:"bytes,36,opt,name=local_settings,json=localSettings,proto3" json:"local_settings,omitempty"`
 	IdentitySettings string `protobuf:"bytes,37,opt,name=identity_settings,json=identitySettings,proto3" json:"identity_settings,omitempty"`
 	// The location of the previous version, if that is not the destination.
@@ -3512,8 +3518,9 @@ type CompletionGroup struct {
 	// Members of parent that are still to be retried as members of this group.
 	Adopting      []string        `protobuf:"bytes,11,rep,name=adopting,proto3" json:"adopting,omitempty"`
 	Notifications []*Notification `protobuf:"bytes,12,rep,name=notifications,proto3" json:"notifications,omitempty"`
-	// If sealed_members is set, all members except those in adopting and member_pages. Otherwise an
-	// older version wrote the record, and each member has a marker under members/<id>/.
+	// If sealed_members is set, this lists all members except those in adopting and member_pages. If
+	// sealed_members is not set, an older version wrote the record, and each member is stored as a
+	// marker under members/<id>/.
 	Members       []string               `protobuf:"bytes,13,rep,name=members,proto3" json:"members,omitempty"`
 	SealedMembers bool                   `protobuf:"varint,14,opt,name=sealed_members,json=sealedMembers,proto3" json:"sealed_members,omitempty"`
 	Completed     int32                  `protobuf:"varint,15,opt,name=completed,proto3" json:"completed,omitempty"`
@@ -3946,7 +3953,8 @@ type Task struct {
 	CompletionGroup string `protobuf:"bytes,6,opt,name=completion_group,json=completionGroup,proto3" json:"completion_group,omitempty"`
 	Transfer        string `protobuf:"bytes,7,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	Attempts        int32  `protobuf:"varint,8,opt,name=attempts,proto3" json:"attempts,omitempty"`
-	// The attempts of the current plan. A redelivery starts a new plan.
+	// The number of attempts in the current plan, which is one series of retries. A redelivery starts
+	// a new plan.
 	Planned   int32                  `protobuf:"varint,9,opt,name=planned,proto3" json:"planned,omitempty"`
 	History   []*TaskAttempt         `protobuf:"bytes,10,rep,name=history,proto3" json:"history,omitempty"`
 	NotBefore *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
@@ -3955,7 +3963,7 @@ type Task struct {
 	Error     *Error                 `protobuf:"bytes,14,opt,name=error,proto3" json:"error,omitempty"`
 	Submitted []string               `protobuf:"bytes,15,rep,name=submitted,proto3" json:"submitted,omitempty"`
 	Updated   *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=updated,proto3" json:"updated,omitempty"`
-	// When the task is no longer of interest.
+	// When the task expires. Its message is not sent after this time.
 	Expires       *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=expires,proto3" json:"expires,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4782,7 +4790,8 @@ func (x *WarmState) GetObsolete() []string {
 type WarmSetChange struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Settings *WarmSet               `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
-	// Signs the deliveries of a webhook if neither the settings nor the set have a secret for it.
+	// The fallback secret for signing webhook deliveries. It is used if neither the new settings nor
+	// the existing set have a secret for the webhook.
 	SealedSecret  []byte `protobuf:"bytes,2,opt,name=sealed_secret,json=sealedSecret,proto3" json:"sealed_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -176,12 +176,13 @@ type SyncWork struct {
 	Open []*SyncBatch `protobuf:"bytes,1,rep,name=open,proto3" json:"open,omitempty"`
 	// The ids of batches that must be deleted.
 	Spent []string `protobuf:"bytes,2,rep,name=spent,proto3" json:"spent,omitempty"`
-	// The first pages of the run, after the current step has processed them.
+	// The leading pages of the run that the current step has finished processing.
 	Done []*PageRef `protobuf:"bytes,3,rep,name=done,proto3" json:"done,omitempty"`
 	// The status with which the run ends when its batches have stopped.
 	Ending       string `protobuf:"bytes,4,opt,name=ending,proto3" json:"ending,omitempty"`
 	QueuedDryRun bool   `protobuf:"varint,5,opt,name=queued_dry_run,json=queuedDryRun,proto3" json:"queued_dry_run,omitempty"`
-	// The tasks of the newest run may not exist yet, and unreferenced pages may exist.
+	// The tasks that report the newest run may still have to be created, and unreferenced pages may
+	// still have to be removed.
 	Announce bool `protobuf:"varint,6,opt,name=announce,proto3" json:"announce,omitempty"`
 	// The source at the revision that the run has pinned; empty if it has no revisions.
 	Source string `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`

@@ -67,8 +67,8 @@ type CompletionServiceClient interface {
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Creates a group with the failed members and the task of an ended group, retries the members,
-	// and enables the new group. Returns the new group.
+	// Creates a new group from an ended group, with that group's task and failed members. It then
+	// retries those members, enables the new group and returns it.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)
@@ -189,8 +189,8 @@ type CompletionServiceHandler interface {
 	AddTransfers(context.Context, *connect.Request[v1.AddTransfersRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Closes a group to new members and allows it to fire. Has no effect on an enabled group.
 	EnableCompletionGroup(context.Context, *connect.Request[v1.EnableCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
-	// Creates a group with the failed members and the task of an ended group, retries the members,
-	// and enables the new group. Returns the new group.
+	// Creates a new group from an ended group, with that group's task and failed members. It then
+	// retries those members, enables the new group and returns it.
 	RetryCompletionGroup(context.Context, *connect.Request[v1.RetryCompletionGroupRequest]) (*connect.Response[v1.CompletionGroup], error)
 	// Fails with state.conflict if the group has members and has not ended.
 	DeleteCompletionGroup(context.Context, *connect.Request[v1.DeleteCompletionGroupRequest]) (*connect.Response[v1.DeleteCompletionGroupResponse], error)

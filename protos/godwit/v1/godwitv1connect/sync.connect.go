@@ -87,9 +87,9 @@ type SyncServiceClient interface {
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest]) (*connect.ServerStreamForClient[v1.Sync], error)
 	// Streams the report of the last run in the byte order of paths.
 	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error)
-	// Compares the destination with the index, without the source, and streams an entry for each
-	// file: UNCHANGED, FAILED with the difference, or SKIPPED if the index has no checksum for
-	// its content.
+	// Compares the destination with the sync's index, without reading the source, and streams an
+	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
+	// if it does not, or SKIPPED if the index has no checksum for its content.
 	VerifySync(context.Context, *connect.Request[v1.VerifySyncRequest]) (*connect.ServerStreamForClient[v1.ListSyncEntriesResponse], error)
 }
 
@@ -294,9 +294,9 @@ type SyncServiceHandler interface {
 	WatchSync(context.Context, *connect.Request[v1.WatchSyncRequest], *connect.ServerStream[v1.Sync]) error
 	// Streams the report of the last run in the byte order of paths.
 	ListSyncEntries(context.Context, *connect.Request[v1.ListSyncEntriesRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error
-	// Compares the destination with the index, without the source, and streams an entry for each
-	// file: UNCHANGED, FAILED with the difference, or SKIPPED if the index has no checksum for
-	// its content.
+	// Compares the destination with the sync's index, without reading the source, and streams an
+	// entry for each file. The outcome is UNCHANGED if the file matches, FAILED (with the difference)
+	// if it does not, or SKIPPED if the index has no checksum for its content.
 	VerifySync(context.Context, *connect.Request[v1.VerifySyncRequest], *connect.ServerStream[v1.ListSyncEntriesResponse]) error
 }
 

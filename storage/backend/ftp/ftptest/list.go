@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// Listing replaces how a Server lists folders.
+// Listing overrides how a Server lists folders.
 type Listing struct {
-	// Send returns the content of the data connection and the final reply for LIST with an
-	// argument. Without a reply the control connection is closed.
+	// Send handles LIST with the given argument. It returns the content to send on the data
+	// connection, and the final reply. If the reply is "", the control connection is closed.
 	Send func(argument string) (content, reply string)
 }
 

@@ -33,9 +33,9 @@ const (
 	Unsupported Status = 8
 )
 
-// An Interceptor handles a request, and calls serve to execute it. The client gets the returned
-// status, or the real response if serve was called and the status is OK. The requests of one
-// session arrive one at a time and in order.
+// An Interceptor handles a request, and may call serve to execute it. If it calls serve and returns
+// OK, the client gets the server's real response. Otherwise the client gets the returned status.
+// The requests of one session arrive one at a time and in order.
 type Interceptor func(r Request, serve func()) Status
 
 // Intercept passes all further requests to intercept. A nil argument ends the interception.

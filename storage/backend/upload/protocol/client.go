@@ -30,7 +30,7 @@ type protocol interface {
 	discard(ctx context.Context, c *Client, d *upload.Upload, url string) *upload.Failure
 }
 
-// protocols has a row for every protocol but auto.
+// protocols holds the implementation of every protocol except auto.
 var protocols = map[remote.Protocol]protocol{
 	remote.ProtocolPut:   whole{},
 	remote.ProtocolPost:  whole{},

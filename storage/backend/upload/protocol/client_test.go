@@ -220,7 +220,8 @@ func TestHeadersOfUploads(t *testing.T) {
 	}
 }
 
-// A version 2 signature covers the Content-Type, so a URL that was signed without one allows none.
+// An S3 version 2 signature covers the Content-Type, so a URL that was signed without that header
+// must be requested without it.
 func TestHeadersCanBeLeftOut(t *testing.T) {
 	refuses := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if len(r.Header["Content-Type"])+len(r.Header["User-Agent"]) > 0 {
@@ -360,8 +361,8 @@ func TestRedirectsOfOnlyRequests(t *testing.T) {
 	}
 }
 
-// If a server breaks down, it is unknown whether the request was executed. The same holds behind a
-// proxy with its own statuses.
+// If a server fails while handling a request, it is unknown whether the request was executed. The
+// same holds for the nonstandard statuses with which a proxy reports such a failure.
 func TestStatusesOfUnknownOutcome(t *testing.T) {
 	for status, want := range map[int]bool{
 		400: false, 408: false, 429: false, 499: false, 500: true, 501: false, 502: true, 503: false, 504: true, 507: false,

@@ -160,7 +160,8 @@ func (c *Client) erase(ctx context.Context, d *upload.Upload, m upload.Message) 
 	return unerased(r)
 }
 
-// unerased returns a failure if the response suggests that something deletable may be left.
+// unerased returns a failure unless the response shows that the resource is gone or that the server
+// does not support deleting it.
 func unerased(r *upload.Reply) *upload.Failure {
 	switch r.Status {
 	case http.StatusNotFound, http.StatusGone, http.StatusMethodNotAllowed, http.StatusNotImplemented, statusCanceled:

@@ -169,8 +169,9 @@ func (s *resumption) understood(r *upload.Reply) bool {
 	return said || len(s.locations) > 0
 }
 
-// completedEarly interprets a response from the target resource itself. The resource needs no
-// content, and the Location header points to the result.
+// completedEarly interprets a response that comes from the target resource itself, meaning that the
+// upload is already over. On success, no content needs to be sent, and the Location header points
+// to the result.
 func completedEarly(r *upload.Reply) (upload.Opened, *upload.Failure) {
 	if !r.Accepted() {
 		return upload.Opened{}, r.Refused()

@@ -39,7 +39,7 @@ func (c *Client) Probe(ctx context.Context, d *upload.Upload) (upload.Choice, *u
 // options is a server's response to OPTIONS.
 type options struct {
 	url *url.URL
-	// header is empty if there is no usable response; refused then gives the reason.
+	// header is empty if the server gave no usable response. In that case refused holds the reason.
 	header  http.Header
 	refused string
 }
@@ -54,14 +54,16 @@ func (c *Client) options(ctx context.Context, d *upload.Upload) (options, *uploa
 	case r.OK():
 		return options{url: r.URL, header: r.Header}, nil
 	case r.Status != http.StatusInternalServerError && answers.Temporary(r.Status):
-		// The server may support a resumable protocol once it is available again.
+		// Fail instead of falling back to a single request, because the server may support a
+		// resumable protocol once it is available again.
 		return options{}, r.Refused()
 	}
 	return options{refused: fmt.Sprintf("the server responded to OPTIONS with %d", r.Status)}, nil
 }
 
-// answeredOtherwise reports whether code stands for an unusable response. Few servers are built to
-// handle OPTIONS, so such a response implies nothing about other requests.
+// answeredOtherwise reports whether code means that the server responded, but with an unusable
+// redirect or a malformed response. Few servers are built to handle OPTIONS, so such a response
+// implies nothing about other requests.
 func answeredOtherwise(code errcode.Code) bool {
 	switch code {
 	case errcode.RedirectMany, errcode.RedirectBad, errcode.RedirectScheme, errcode.RedirectBody,

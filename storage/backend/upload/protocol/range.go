@@ -26,8 +26,9 @@ func (ranged) open(context.Context, *Client, *upload.Upload) (upload.Opened, *up
 
 func (ranged) discard(context.Context, *Client, *upload.Upload, string) *upload.Failure { return nil }
 
-// find trusts the server only up to the confirmed offset, because bytes beyond it may come from an
-// earlier upload to the same URL.
+// find queries how much of the content the server has. It trusts the server only up to the
+// confirmed offset, because bytes beyond that offset may come from an earlier upload to the same
+// URL.
 func (ranged) find(ctx context.Context, c *Client, d *upload.Upload) (upload.Found, *upload.Failure) {
 	r, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.URL})
 	if f != nil {
@@ -176,8 +177,9 @@ func received(r *upload.Reply) (n int64, ok bool) {
 	return n + 1, true
 }
 
-// misplaced returns the failure for a response that reports an unexpected offset. It returns nil if
-// the server has at least one byte more than before, but not all bytes.
+// misplaced returns the failure for a response that reports an unexpected offset. The argument has
+// is the reported offset, and before is the previous offset. misplaced returns nil if the offset
+// has advanced but is still less than size.
 func misplaced(r *upload.Reply, before, has, size int64) *upload.Failure {
 	if has > before && has < size {
 		return nil

@@ -128,7 +128,8 @@ func TestIgnoredRangesAreNoticed(t *testing.T) {
 	}
 }
 
-// The content at the URL may come from an earlier upload.
+// Bytes beyond the confirmed offset are not trusted, because the content at the URL may come from
+// an earlier upload.
 func TestRangesBelieveNoMoreThanConfirmed(t *testing.T) {
 	sink := webtest.NewSink(t, webtest.SinkOptions{})
 	c := sinkClient(t, sink)

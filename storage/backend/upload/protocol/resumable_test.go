@@ -483,7 +483,8 @@ func TestResumableUploadIsDiscarded(t *testing.T) {
 	})
 }
 
-// A complete upload is a user's file, and a resource that is not an upload may be one too.
+// Only an unfinished upload may be deleted. A complete upload is a user's file, and a resource that
+// is not an upload may also be a user's file.
 func TestOnlyUnfinishedUploadsAreDiscarded(t *testing.T) {
 	everySpeech(t, func(t *testing.T, p speech) {
 		s := p.serve(t, uploadtest.Options{})

@@ -116,7 +116,8 @@ func TestPresignedResumes(t *testing.T) {
 	})
 }
 
-// The response to the completion was lost, so the object shows the outcome.
+// If the response to the completion request was lost, the client determines the outcome by looking
+// for the object.
 func TestCompletionThatIsNotKnown(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prepare func(*webtest.Sink, *upload.Upload)

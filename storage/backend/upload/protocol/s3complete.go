@@ -97,8 +97,9 @@ func failedLate(r *upload.Reply, code string) *upload.Failure {
 	return f
 }
 
-// forgotten handles a server that does not know the upload, which an earlier attempt may have
-// completed. sent reports whether this attempt has sent parts.
+// forgotten handles a response saying that the server does not know the upload. The reason may be
+// that an earlier attempt has completed the upload. sent reports whether this attempt has sent
+// parts.
 func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, sent bool, r *upload.Reply) (*upload.Answer, *upload.Failure) {
 	e := &errcode.Error{Code: errcode.Status, Status: http.StatusNotFound, Message: "the server does not know the multipart upload"}
 	gone := &upload.Failure{Err: upload.SendError(e, r.URL), Sent: true, Answer: r.Answer()}
@@ -112,8 +113,8 @@ func (p presigned) forgotten(ctx context.Context, c *Client, d *upload.Upload, p
 	return nil, gone
 }
 
-// object checks whether the object made of the parts exists. If not, it returns the failure
-// otherwise.
+// object checks whether the server has the object that the parts make up. If not, it returns the
+// failure that is passed as the argument otherwise.
 func (presigned) object(ctx context.Context, c *Client, d *upload.Upload, parts []remote.SessionPart, otherwise *upload.Failure) (*upload.Answer, *upload.Failure) {
 	object, f := c.sender.Deliver(ctx, d, upload.Message{Method: http.MethodHead, URL: d.Outgoing.Presigned.ObjectURL, Named: true})
 	switch {

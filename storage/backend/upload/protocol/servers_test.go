@@ -165,7 +165,7 @@ func TestVersityAborts(t *testing.T) {
 	}
 }
 
-// An expired or wrong signature is 403, which a resolver may repair.
+// An expired or wrong signature results in status 403, from which a resolver may recover.
 func TestVersityRefusesSignatures(t *testing.T) {
 	s, _ := startVersity(t)
 	d, content := presignS3(t, s, "o", 1000)

@@ -32,8 +32,8 @@ func TestSessionsAreNotShown(t *testing.T) {
 	}
 }
 
-// Leftovers at the previous origin are removed there, without the headers that belong to the
-// current origin.
+// If the upload's origin has changed, leftovers are removed from the previous origin, without
+// sending the headers that belong to the current origin.
 func TestDiscardsAtAnotherOrigin(t *testing.T) {
 	s := uploadtest.NewTus(t, uploadtest.Options{})
 	u := newTusSender(t, s, 1000)

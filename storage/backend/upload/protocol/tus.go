@@ -45,7 +45,7 @@ func tusHeader(pairs ...string) http.Header {
 // tusServer holds the capabilities that a server reports in response to OPTIONS.
 type tusServer struct {
 	versions, extensions, algorithms []string
-	// maxSize in bytes, or content.UnknownSize.
+	// maxSize is the largest upload that the server accepts, in bytes, or content.UnknownSize.
 	maxSize int64
 }
 
@@ -204,7 +204,8 @@ func (u *tusUpload) found(ctx context.Context, c *Client, d *upload.Upload) (int
 	case r.Status == http.StatusNotFound || r.Status == http.StatusGone:
 		return 0, nil, r.Forgotten()
 	case r.Status == http.StatusForbidden && r.Header.Get("Tus-Resumable") != "":
-		// A 403 that does not come from the tus server itself concerns the credentials.
+		// A 403 from the tus server itself means that the upload is gone. Any other 403 concerns
+		// the credentials.
 		return 0, nil, r.Forgotten()
 	case !r.OK():
 		return 0, nil, tusRefused(r)

@@ -45,7 +45,7 @@ func (s *tusServer) partSize(d *upload.Upload) int64 {
 	return size
 }
 
-// joining concatenates partial uploads.
+// joining holds the state for concatenating partial uploads.
 type joining struct {
 	c     *Client
 	d     *upload.Upload
@@ -57,7 +57,8 @@ func concatenate(ctx context.Context, c *Client, d *upload.Upload, p upload.Prog
 	s := upload.NewParts(d, 1, concatInFlight, func(part *remote.SessionPart) *upload.Failure { return sendPartial(ctx, c, d, part) })
 	have, f := s.Run(ctx, p.PartSent)
 	if f != nil {
-		// Sending a part twice is harmless; only a repeated concatenation would be visible.
+		// It does not matter whether the server executed the request. Sending a part twice is
+		// harmless; only a repeated concatenation would be visible.
 		f.Unknown = false
 		return nil, f
 	}
@@ -179,8 +180,8 @@ func (j *joining) joined(ctx context.Context, r *upload.Reply) (*upload.Answer, 
 }
 
 const (
-	// joinPause is the initial interval between polls of a concatenation; the next constant is the
-	// maximum.
+	// joinPause is the initial interval between polls of a concatenation, and joinPauseMost is the
+	// maximum interval.
 	joinPause     = 100 * time.Millisecond
 	joinPauseMost = 30 * time.Second
 )

@@ -108,7 +108,7 @@ func TestTusWithNothingLeftToSend(t *testing.T) {
 	}
 }
 
-// Invalid responses to append requests.
+// TestAnswersToAppends checks how the client handles invalid responses to append requests.
 func TestAnswersToAppends(t *testing.T) {
 	for name, tc := range map[string]struct {
 		protocol remote.Protocol

@@ -40,7 +40,7 @@ func startTusd(t *testing.T) (url, dir string) {
 	locks.UseIn(stores)
 	h, err := handler.NewHandler(handler.Config{
 		BasePath: "/files/", StoreComposer: stores, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
-		// How long a request may keep running after its client has disconnected.
+		// This limits how long a request may keep running after its client has disconnected.
 		GracefulRequestCompletionTimeout: time.Millisecond,
 	})
 	if err != nil {

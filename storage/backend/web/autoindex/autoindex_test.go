@@ -97,7 +97,7 @@ func TestOnlyLinksIntoTheFolderCount(t *testing.T) {
 		fmt.Fprintf(&links, "<a href=\"%s\">link</a>\n", href)
 	}
 	got, _, err := parse(index(links.String()))
-	// The walk refuses the last two.
+	// The last two names are unsafe, and are rejected later by package walk.
 	if want := map[string]int64{"absolute": -1, "full": -1, "sorted/": -1, "a/b": -1, "../": -1}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}

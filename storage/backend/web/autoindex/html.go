@@ -32,15 +32,15 @@ type htmlPage struct {
 	// isIndex is set if the page has the title or the sort links of an index. ended is set if the
 	// page has its closing tag.
 	isIndex, ended bool
-	// isCaddy: the page has Caddy's table.
+	// isCaddy is set if the page contains Caddy's table.
 	isCaddy bool
 	count   int
-	// lists counts the open elements in which servers put entries.
+	// lists counts the currently open HTML elements of the kinds in which servers list entries.
 	lists int
 	// inHeading and inLink record which element the current text belongs to.
 	inHeading, inLink bool
-	// entry is the entry of the last link, if its Path is set. details is the text that follows the
-	// link in its row.
+	// entry is the entry for the most recent link; its Path is empty if there is none. details is
+	// the text that follows that link in its row.
 	entry   backend.Info
 	details string
 }
@@ -132,7 +132,8 @@ func (p *htmlPage) endTag(tag atom.Atom) error {
 	case atom.A:
 		p.inLink = false
 	case atom.Html:
-		// A header file may be a whole document that precedes the entries.
+		// The server may insert a header file before the entries, and that file may be a whole HTML
+		// document with its own closing tag.
 		p.ended = p.lists == 0
 	case atom.Pre, atom.Table, atom.Ul:
 		p.lists = max(p.lists-1, 0)

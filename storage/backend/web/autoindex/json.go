@@ -15,7 +15,7 @@ import (
 	"godwit/transfer/errcode"
 )
 
-// jsonEntry has the fields of both servers.
+// jsonEntry has the fields of both the nginx and the Caddy format.
 type jsonEntry struct {
 	Name string
 	Size *int64
@@ -82,7 +82,8 @@ func (e jsonEntry) info() (backend.Info, bool) {
 	entry := backend.Info{Path: e.Name, Size: content.UnknownSize}
 	switch {
 	case e.IsDir != nil:
-		// Only the URL keeps bytes that are not UTF-8.
+		// Take the name from the URL, because only the URL preserves bytes that are not valid
+		// UTF-8.
 		name, err := url.PathUnescape(strings.TrimPrefix(e.URL, "./"))
 		if err != nil {
 			return entry, false
