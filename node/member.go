@@ -34,8 +34,8 @@ const (
 	wireVersion = record.Format + 1
 )
 
-// member is a node's membership in its cluster. It gives the node's identity to gossip and to
-// messages, and reports the other members to the actors.
+// member represents this node in its cluster. It supplies the node's identity for gossip and for
+// messages between nodes, and tells the actors about the other members.
 type member struct {
 	node   *Node
 	server *peers.Server

@@ -164,8 +164,8 @@ func (m *machine) requestWhole(err *errcode.Error) {
 	m.request(true)
 }
 
-// hasFailedTooOften reports whether the source has failed so often in a row that the stored bytes
-// are dropped.
+// hasFailedTooOften reports whether the source has reached the limit of consecutive failures at
+// which the stored bytes are dropped.
 func (m *machine) hasFailedTooOften() bool {
 	return m.Failures >= max(1, min(maxResumeFailures, m.Spec.Retries)) && m.movedBytes() <= m.HighWater
 }

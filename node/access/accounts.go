@@ -51,8 +51,8 @@ func (r Rules) CheckAccount(a remote.Account, parent string) *errcode.Error {
 	return nil
 }
 
-// checkAccounts checks both accounts of a transfer, and rejects options that would send the login
-// of a remote elsewhere.
+// checkAccounts checks a transfer's source and destination accounts. It rejects options that would
+// send a remote's credentials anywhere but to that remote.
 func (r Rules) checkAccounts(spec *request.Spec) *errcode.Error {
 	if e := r.CheckAccount(spec.SourceAccount, "source."); e != nil {
 		return e

@@ -30,7 +30,7 @@ func Login(headers []Header) (name, password string, ok bool) {
 	return "", "", false
 }
 
-// Bounds of the headers of a request: their number, and bytes.
+// Limits on a request's headers: their number, and their sizes in bytes.
 const (
 	maxHeaders     = 100
 	maxHeaderName  = 256

@@ -115,7 +115,7 @@ func (e *Entry) Phase() transfer.Phase { return transfer.Phase(e.common.Value().
 // Priority returns the priority of the transfer.
 func (e *Entry) Priority() request.Priority { return e.common.Value().priority }
 
-// Host is the server's name, for limits.
+// Host returns the name of the transfer's server, to which per-host limits apply.
 func (e *Entry) Host() string { return e.common.Value().host }
 
 // Group is the transfer group, "" for none.

@@ -25,7 +25,8 @@ func (p *Pool) Close() {
 	p.idle, p.closed = nil, true
 }
 
-// Schedule runs work immediately, on a new goroutine if none is idle or if the pool is nil.
+// Schedule runs work immediately on an idle goroutine of the pool. If there is none, or the pool is
+// nil, Schedule starts a new goroutine.
 func (p *Pool) Schedule(work func()) {
 	if p == nil {
 		go work()

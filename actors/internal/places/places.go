@@ -49,7 +49,8 @@ func Scheme(destination string) string {
 // Name returns the name of an object within its store.
 func Name(destination string) string { return locator.NameInStore(destination) }
 
-// Host returns the host of a URL in canonical form, with its port, "" if it has none.
+// Host returns the host of a canonical URL, including any port. It returns "" if the URL has no
+// host.
 func Host(source string) string {
 	_, rest, _ := strings.Cut(source, "://")
 	if end := strings.IndexAny(rest, "/?#"); end >= 0 {

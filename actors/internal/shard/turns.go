@@ -42,7 +42,8 @@ func (s *shard) turn(ctx actor.Context, t *transferRow, msg *message.TurnRequest
 	ctx.Send(sender, &message.Result{Snapshot: &record.Snapshot{}})
 }
 
-// takeTurn grants or revokes a turn, and confirms that.
+// takeTurn records that t's group has granted or revoked its turn to run, and confirms the change
+// to the group.
 func (s *shard) takeTurn(ctx actor.Context, t *transferRow, granted bool) {
 	changed := t.entry.Turn != granted
 	if changed {

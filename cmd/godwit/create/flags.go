@@ -66,7 +66,7 @@ func (f *downloadFlags) add(cmd *cobra.Command) {
 	f.addOwn(cmd)
 }
 
-// addOwn adds the flags that no upload has.
+// addOwn adds the download flags that uploads do not share.
 func (f *downloadFlags) addOwn(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.body, "body", "", "send this `file` as the request body: a path, - for standard input, or a file:// or s3:// URL on the node")

@@ -260,7 +260,7 @@ func (u *tusUpload) send(ctx context.Context, c *Client, d *upload.Upload, from 
 	return s.Send(d, from)
 }
 
-// patch appends the n bytes that start at offset at within the upload.
+// patch appends n bytes to the upload. The parameter at is their offset within the upload.
 func (u *tusUpload) patch(ctx context.Context, c *Client, d *upload.Upload, at, n int64) (upload.Added, *upload.Failure) {
 	header := tusHeader("Upload-Offset", strconv.FormatInt(at, 10), "Content-Type", tusContent)
 	if f := u.checksum(ctx, d, header, at, n); f != nil {
