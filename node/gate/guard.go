@@ -67,7 +67,7 @@ func WhenStarted(started func() error, next http.Handler) http.Handler {
 	})
 }
 
-// RequireCertificate, if required is set, accepts only requests that came with a verified
+// RequireCertificate accepts, if required is set, only requests that came with a verified
 // certificate.
 func RequireCertificate(required bool, next http.Handler) http.Handler {
 	if !required {
