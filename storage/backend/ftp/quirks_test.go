@@ -17,7 +17,7 @@ import (
 // commands.
 func (s *site) replace(replies map[string]string) {
 	s.Refuse = func(command, _ string) string { return replies[command] }
-	s.Rewrite = func(reply string) string { return cmp.Or(replies[reply[:3]], reply) }
+	s.Rewrite(func(reply string) string { return cmp.Or(replies[reply[:3]], reply) })
 }
 
 // download reads the whole file, and repeats the request after transient errors as a transfer does.

@@ -21,7 +21,7 @@ func eccentric(t *testing.T, folder string) (addr string) {
 	codes := map[string]string{
 		"220": "120 soon\r\n220", "230": "230-welcome\r\nno code\r\n230", "150": "125", "226": "250", "250": "200", "257": "250", "213": "200",
 	}
-	server.Rewrite = func(reply string) string { return cmp.Or(codes[reply[:3]], reply[:3]) + reply[3:] }
+	server.Rewrite(func(reply string) string { return cmp.Or(codes[reply[:3]], reply[:3]) + reply[3:] })
 	return server.Addr
 }
 

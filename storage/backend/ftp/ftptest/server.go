@@ -41,9 +41,8 @@ type Server struct {
 	// Refuse, if not nil, returns the reply with which to refuse a command, or "" to execute the
 	// command. Set it before the server is used.
 	Refuse func(command, argument string) string
-	// Rewrite, if not nil, changes each reply. It is set before the server is used.
-	Rewrite func(reply string) string
 
+	rewrite  atomic.Pointer[func(reply string) string]
 	dir      string
 	listener net.Listener
 	mu       sync.Mutex // guards open
@@ -67,6 +66,9 @@ func New(t testing.TB, dir string) *Server {
 	})
 	return s
 }
+
+// Rewrite makes the server pass each reply through change, including the greeting.
+func (s *Server) Rewrite(change func(reply string) string) { s.rewrite.Store(&change) }
 
 // Cut breaks all control connections.
 func (s *Server) Cut() {
@@ -117,8 +119,8 @@ const HangUp = "hang up"
 
 func (v *visit) say(format string, args ...any) {
 	reply := fmt.Sprintf(format, args...)
-	if v.server.Rewrite != nil {
-		reply = v.server.Rewrite(reply)
+	if change := v.server.rewrite.Load(); change != nil {
+		reply = (*change)(reply)
 	}
 	if reply == HangUp {
 		_ = v.text.Close()
