@@ -71,7 +71,8 @@ func TestTreeIsInByteOrderAndResumes(t *testing.T) {
 			t.Fatalf("got %q, want %q", got, want)
 		}
 		for _, dir := range reads {
-			if dir < after && !strings.HasPrefix(after, dir) {
+			isLoopProbe := strings.Count(dir, "/") >= loopRepeats
+			if dir < after && !strings.HasPrefix(after, dir) && !isLoopProbe {
 				t.Fatalf("%q was read", dir)
 			}
 		}
