@@ -148,14 +148,15 @@ func (q *acquirer) findResultWithRetries(ctx context.Context, want *pb.Transfer)
 	if want.Retries != nil {
 		tries = want.GetRetries()
 	}
+	why := ""
 	for failures := int32(1); ; failures++ {
 		found, err := q.s.FindResult(ctx, want, q.onlyNewer)
 		refusal := (*client.Error)(nil)
 		if err == nil || failures > tries || !errors.As(err, &refusal) || !errcode.Code(refusal.Code).Retryable() {
-			return found, err
+			return found, withReason(err, want, why)
 		}
 		pause := transfer.Backoff(int(failures), rand.Float64())
-		why := terminal.Printable(refusal.Message) + " [" + refusal.Code + "]"
+		why = terminal.Printable(refusal.Message) + " [" + refusal.Code + "]"
 		q.note(fmt.Sprintf("%s waits: %s, next try in %s", progress.Name(want), why, terminal.ShortDuration(pause)))
 		select {
 		case <-time.After(pause):
