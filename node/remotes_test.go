@@ -331,6 +331,8 @@ func TestChangingARemoteThatIsInUse(t *testing.T) {
 	}
 	must(p.c.UpdateRemote(p.ctx, s3Remote("lake", other), "read_only", "s3.endpoint", "secret"))(p)
 	retry("remote.outside")
+	// A removal looks for users in the list of transfers, which is updated just after the watchers.
+	p.eventually("no unfinished transfer is listed", func() bool { return len(must(p.c.Current(p.ctx))(p)) == 0 })
 	if err := p.c.DeleteRemote(p.ctx, "lake", false); err != nil {
 		t.Fatal(err)
 	}
